@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <tests/host/broken_plugins/bytes.hpp>
 
+#include <dlfcn.h>
 #include <elf.h>
 
 namespace switchyard::host {
@@ -38,12 +39,15 @@ TEST(Elf, SeesWhatKeepsAnObjectInMemory) {
   EXPECT_THAT(read_elf(as_span(unique))->unique, ElementsAre("_ZN6SharedIiE5stateE"));
 }
 
-TEST(Elf, ReadsItselfOutOfAnyProgram) {
-  // This test program: position independent, with a hundred thousand symbols, and no plugin.
-  const auto bytes = read_file("/proc/self/exe");
+TEST(Elf, ReadsALibraryThatIsNoPlugin) {
+  // Linked by somebody else, with thousands of symbols.
+  Dl_info library{};
+  ASSERT_NE(::dladdr(::dlsym(RTLD_NEXT, "__cxa_demangle"), &library), 0);
+  const auto bytes = read_file(library.dli_fname);
   const auto file = read_elf(as_span(bytes));
   ASSERT_TRUE(file) << file.error().what;
-  EXPECT_THAT(file->needed, Contains("libstdc++.so.6"));
+  EXPECT_THAT(file->needed, Contains("libc.so.6"));
+  EXPECT_THAT(file->exported, Contains("__cxa_demangle"));
   EXPECT_THAT(file->manifests, IsEmpty());
 }
 
