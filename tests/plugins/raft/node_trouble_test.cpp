@@ -174,10 +174,11 @@ TEST_F(RaftTrouble, PutsNoStateInTheLogsPlaceThatNobodyHasRead) {
   node->begin({});
   node->bind(one.machine());
   EXPECT_TRUE(adds_nonvoter("s3"));
-  EXPECT_EQ(one.written(), (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(apply("c"), "3");
+  EXPECT_THAT(one.written(), testing::ElementsAre("a", "b", "c"));
 
   std::promise<void> idle;
-  node->files().post([&idle] { idle.get_future().wait(); });
+  node->files().post([until = idle.get_future().share()] { until.wait(); });
   auto restored = begin_call(Call::Restore{file_of("no book"), 0});
   host.on_loop(0, [] {}); // the core has the call now
   node->unbind(one.registration());
@@ -279,7 +280,7 @@ TEST_F(RaftTrouble, AcknowledgesNothingOnceItsDiskHasFailed) {
 TEST_F(RaftTrouble, TakesCallsAgainWhenItGoesOnAfterAStateHasCome) {
   lead_with_one();
   std::promise<void> idle;
-  node->files().post([&idle] { idle.get_future().wait(); });
+  node->files().post([until = idle.get_future().share()] { until.wait(); });
   auto restored = begin_call(Call::Restore{file_of("another book"), 0});
   host.on_loop(0, [] {}); // the core has the call now
   static_cast<void>(node->quiet());
