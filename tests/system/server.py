@@ -7,7 +7,7 @@ import socket
 import subprocess
 import tempfile
 
-from process import Process, START
+from process import Process, START, settles
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("SWITCHYARD_BINARY", ROOT / "build/release/bin/switchyard")).resolve()
@@ -76,6 +76,12 @@ class Server(Process):
             control.connect(str(self.socket))
             control.sendall(json.dumps({"command": what}).encode() + b"\n")
             return json.loads(control.makefile().readline())
+
+    def descriptors_at_rest(self):
+        """Counted once it has closed its end of every connection to the control socket, which it does after the answer."""
+        if not settles(lambda: self.proc("net/unix").count(f" {self.socket}\n") == 1):
+            raise AssertionError(f"a connection to {self.socket} stays open")
+        return self.descriptors()
 
     def status(self):
         return self.ask("status")

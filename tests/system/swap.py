@@ -64,7 +64,7 @@ class UnderLoad(Swap):
         with Server(swap={"window": "0s"}, limits={"drain_timeout": "20s"}) as server:
             self.swap(server, "netrpc", version("netrpc"))
             self.alone(server, "netrpc")
-            descriptors = server.descriptors()
+            descriptors = server.descriptors_at_rest()
             load = Load(server.address)
             self.addCleanup(load.kill)
             files = [version("netrpc_next"), version("netrpc")]
@@ -81,7 +81,8 @@ class UnderLoad(Swap):
             self.assertEqual(account["errors"], [])
             self.assertGreater(account["sessions"], SWAPS // 2)
             self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
-            self.assertTrue(settles(lambda: server.descriptors() == descriptors), "descriptors")
+            settles(lambda: server.descriptors() == descriptors)
+            self.assertEqual(server.descriptors(), descriptors)
             (threads, memory), (threads_after, memory_after) = sizes
             self.assertEqual(threads_after, threads)
             if not SANITIZED:
