@@ -4,22 +4,12 @@
 #include <algorithm>
 
 namespace switchyard::consul {
-namespace {
-
-std::string_view read_key(msgpack::Reader& reader) noexcept {
-  const auto kind = reader.peek();
-  if (kind == msgpack::Kind::String || kind == msgpack::Kind::Binary) return reader.string();
-  reader.skip();
-  return {};
-}
-
-} // namespace
 
 void read_structure(msgpack::Reader& reader, Structure structure, void* object) {
   const auto pairs = reader.map();
   auto expected = structure.begin(); // who writes keys in ascending order is not searched for
   for (std::uint32_t i = 0; i < pairs && reader.progress() == msgpack::Progress::Good; ++i) {
-    const auto key = read_key(reader);
+    const auto key = reader.key();
     auto found = expected;
     if (found == structure.end() || found->key != key) {
       found = std::ranges::lower_bound(structure, key, {}, &Field::key);

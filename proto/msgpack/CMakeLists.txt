@@ -1,2 +1,2 @@
 switchyard_protocol(msgpack
-  SOURCES error.cpp extent.cpp head.cpp nesting.cpp reader.cpp value.cpp writer.cpp)
+  SOURCES error.cpp extent.cpp reader.cpp value.cpp writer.cpp)

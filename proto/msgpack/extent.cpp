@@ -2,7 +2,7 @@
 
 namespace switchyard::msgpack {
 
-boost::system::result<std::optional<std::size_t>>
+[[gnu::flatten]] boost::system::result<std::optional<std::size_t>>
 Extent::scan(std::span<const std::byte> object) noexcept {
   if (failed_) return *failed_;
 

@@ -5,19 +5,22 @@
 
 namespace switchyard::msgpack {
 
-Kind Reader::peek() noexcept {
+// Reads are flattened: a head that is passed from call to call goes through memory, which takes
+// longer than to decode it.
+
+[[gnu::flatten]] Kind Reader::peek() noexcept {
   const auto head = next_head();
   return head ? head->kind : Kind::Nil;
 }
 
-bool Reader::nil() noexcept {
+[[gnu::flatten]] bool Reader::nil() noexcept {
   const auto head = next_head();
   if (!head || head->kind != Kind::Nil) return false;
   take(*head);
   return progress_ == Progress::Good;
 }
 
-bool Reader::boolean() noexcept {
+[[gnu::flatten]] bool Reader::boolean() noexcept {
   const auto head = token().head;
   switch (head.kind) {
   case Kind::Nil: return false;
@@ -29,7 +32,7 @@ bool Reader::boolean() noexcept {
   }
 }
 
-std::uint64_t Reader::unsigned_integer() noexcept {
+[[gnu::flatten]] std::uint64_t Reader::unsigned_integer() noexcept {
   const auto head = token().head;
   switch (head.kind) {
   case Kind::Nil: return 0;
@@ -42,7 +45,7 @@ std::uint64_t Reader::unsigned_integer() noexcept {
   }
 }
 
-std::int64_t Reader::signed_integer() noexcept {
+[[gnu::flatten]] std::int64_t Reader::signed_integer() noexcept {
   const auto head = token().head;
   switch (head.kind) {
   case Kind::Nil: return 0;
@@ -68,7 +71,7 @@ double Reader::real() noexcept {
   }
 }
 
-std::string_view Reader::string() noexcept {
+[[gnu::flatten]] std::string_view Reader::string() noexcept {
   const auto [head, payload] = token();
   switch (head.kind) {
   case Kind::Nil:
@@ -76,6 +79,14 @@ std::string_view Reader::string() noexcept {
   case Kind::Binary: return payload;
   default: fail(Error::WrongType); return {};
   }
+}
+
+[[gnu::flatten]] std::string_view Reader::key() noexcept {
+  const auto head = next_head();
+  if (head && (head->kind == Kind::String || head->kind == Kind::Binary))
+    return take(*head).payload;
+  skip();
+  return {};
 }
 
 std::uint32_t Reader::array() noexcept {
@@ -86,7 +97,7 @@ std::uint32_t Reader::map() noexcept {
   return container(Kind::Map);
 }
 
-std::span<const std::byte> Reader::skip() noexcept {
+[[gnu::flatten]] std::span<const std::byte> Reader::skip() noexcept {
   const auto begin = at_;
   for (std::uint64_t objects = 1; objects != 0 && progress_ == Progress::Good; --objects) {
     const auto head = token().head;
@@ -97,7 +108,7 @@ std::span<const std::byte> Reader::skip() noexcept {
                                      : std::span<const std::byte>{};
 }
 
-Reader::Token Reader::token() noexcept {
+[[gnu::flatten]] Reader::Token Reader::token() noexcept {
   const auto head = next_head();
   return head ? take(*head) : Token{};
 }
@@ -130,7 +141,7 @@ Reader::Token Reader::take(const Head& head) noexcept {
   return {head, {reinterpret_cast<const char*>(payload.data()), payload.size()}};
 }
 
-std::uint32_t Reader::container(Kind kind) noexcept {
+[[gnu::flatten]] std::uint32_t Reader::container(Kind kind) noexcept {
   const auto head = token().head;
   if (head.kind == kind) return static_cast<std::uint32_t>(head.number);
   if (head.kind != Kind::Nil) fail(Error::WrongType);

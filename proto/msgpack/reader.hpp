@@ -42,6 +42,9 @@ public:
   [[nodiscard]] double real() noexcept; ///< any float or integer
   [[nodiscard]] std::string_view string() noexcept;
 
+  /// The key of a pair, if it is text; any other is skipped and counts as empty.
+  [[nodiscard]] std::string_view key() noexcept;
+
   /// Begins an array: so many elements follow. Nil counts as none.
   [[nodiscard]] std::uint32_t array() noexcept;
 

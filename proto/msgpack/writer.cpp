@@ -11,6 +11,9 @@
 namespace switchyard::msgpack {
 namespace {
 
+/// Room for most structures, to which a new buffer would grow in half a dozen steps.
+constexpr std::size_t kStructureBytes = 256;
+
 template <class T>
 constexpr bool fits(auto value) noexcept {
   return value >= std::numeric_limits<T>::min() && value <= std::numeric_limits<T>::max();
@@ -84,6 +87,7 @@ void Writer::array(std::uint32_t elements) {
 }
 
 void Writer::map(std::uint32_t pairs) {
+  out_.reserve(kStructureBytes);
   length(0x80, 15, 0xde, pairs);
 }
 

@@ -25,13 +25,6 @@ struct Into {
   void operator()(Raw* value) const noexcept { *value = reader.skip(); }
 };
 
-std::string_view read_key(msgpack::Reader& reader) noexcept {
-  const auto kind = reader.peek();
-  if (kind == msgpack::Kind::String || kind == msgpack::Kind::Binary) return reader.string();
-  reader.skip();
-  return {};
-}
-
 struct Lists {
   std::span<const Field> first;
   std::span<const Field> second;
@@ -48,7 +41,7 @@ const Field* find(const Lists& lists, std::string_view key) noexcept {
 void read_map(msgpack::Reader& reader, const Lists& lists) noexcept {
   const auto pairs = reader.map();
   for (std::uint32_t i = 0; i < pairs && reader.progress() == msgpack::Progress::Good; ++i) {
-    if (const auto* field = find(lists, read_key(reader))) {
+    if (const auto* field = find(lists, reader.key())) {
       std::visit(Into{reader}, field->value);
     } else {
       reader.skip();

@@ -174,6 +174,19 @@ TEST(MsgpackReader, SkipsWholeObjectsInsideOthers) {
   EXPECT_EQ(in.progress(), Progress::Good);
 }
 
+TEST(MsgpackReader, SkipsKeysThatAreNoText) {
+  const auto bytes = wire("85 a1 'a' 01 c4 01 'b' 02 92 a1 'c' 00 03 07 04 a2 'd'");
+  Reader in{bytes};
+  EXPECT_EQ(in.map(), 5U);
+  std::uint64_t value = 0;
+  for (const std::string_view key : {"a", "b", "", ""}) {
+    EXPECT_EQ(in.key(), key);
+    EXPECT_EQ(in.unsigned_integer(), ++value);
+  }
+  EXPECT_EQ(in.key(), "");
+  EXPECT_EQ(in.progress(), Progress::Cut);
+}
+
 TEST(MsgpackReader, LimitsEveryObjectForItself) {
   const auto bytes = wire("a7 '1234567' a7 '1234567' a7 '1234567'");
   Reader in{bytes, {.bytes_max = 8}};
