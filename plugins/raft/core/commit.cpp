@@ -9,8 +9,10 @@ namespace switchyard::raft {
 /// Commits what a majority has, if it is of this leadership; what came before is committed with it,
 /// never by itself, for another leader may yet replace it.
 void Core::update_commit(Time now) {
+  if (commit_ == log_.last_index()) return;
   const auto& members = configurations_.latest();
   std::vector<std::uint64_t> matches;
+  matches.reserve(members.servers.size());
   for (const auto& server : members.servers) {
     if (!server.voter()) continue;
     if (server.id == settings_.id) {

@@ -58,9 +58,10 @@ void append_record(std::vector<std::byte>& out, const Record& record) {
       octets(header + kDataSizeAt), static_cast<std::uint32_t>(entry.data.size()));
   header[kKindAt] = static_cast<std::byte>(record.kind);
   header[kTypeAt] = static_cast<std::byte>(entry.type);
-  auto* end =
-      std::ranges::copy(std::as_bytes(std::span{entry.data}), header + kRecordHeaderSize).out;
-  std::ranges::copy(std::as_bytes(std::span{entry.extensions}), end);
+  // Not std::ranges::copy, which in libstdc++ 12 goes byte by byte from a span.
+  auto* text = reinterpret_cast<char*>(header + kRecordHeaderSize);
+  text += entry.data.copy(text, entry.data.size());
+  entry.extensions.copy(text, entry.extensions.size());
   const std::span covered{header + kPayloadSizeAt, kRecordHeaderSize - kPayloadSizeAt + payload};
   boost::endian::store_little_u32(octets(header + kChecksumAt), crc32c(covered));
 }
