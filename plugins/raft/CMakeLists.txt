@@ -10,6 +10,7 @@ add_library(switchyard::plugin_raft_core ALIAS plugin_raft_core)
 target_include_directories(plugin_raft_core PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(plugin_raft_core PUBLIC switchyard::proto_raftwire PRIVATE switchyard_warnings)
 switchyard_alone(log/record.cpp log/segment.cpp snapshot/snapshot_file.cpp)
+switchyard_alone(log/posix_disk.cpp) # so that it is no part of the simulation
 
 # What the plugin does with them; its entry is apart from it so that tests can link the rest. Most of a file's time
 # goes into headers that the next one needs too, so they are compiled as one.

@@ -70,7 +70,7 @@ void Checker::leader_commits(NodeId node, const Core& core) {
   std::size_t having = 0;
   const auto& members = core.configurations().latest();
   for (const auto& server : members.servers) {
-    const auto id = static_cast<NodeId>(std::stoul(server.id.substr(1)));
+    const auto id = node_of(server.id);
     const bool has =
         id == node ? core.durable_index() >= index : told_[id].acknowledged[core.term()] >= index;
     if (server.voter() && has) ++having;
@@ -84,7 +84,7 @@ void Checker::leads(NodeId node, const Core& core) {
 
   const auto& members = core.configurations().latest();
   const auto votes = std::ranges::count_if(members.servers, [&](const auto& server) {
-    const auto id = static_cast<NodeId>(std::stoul(server.id.substr(1)));
+    const auto id = node_of(server.id);
     const auto vote = told_[id].votes.find(core.term());
     const bool voted = vote != told_[id].votes.end() && vote->second == core.ballot().candidate;
     return server.voter() && (id == node || voted);
@@ -102,7 +102,7 @@ void Checker::leads(NodeId node, const Core& core) {
 }
 
 void Checker::node_stopped(NodeId node) {
-  seen_.erase(node);
+  seen_[node] = {};
 }
 
 void Checker::node_started(NodeId node, const Core& core) {
@@ -123,7 +123,7 @@ void Checker::appended(NodeId node, const Append& append, const TermRuns& log) {
   auto previous = log.term(append.entries.front().index - 1).value_or(0);
   for (const auto& entry : append.entries) {
     const Content content{previous, hash_of(entry)};
-    const auto [known, first] = entries_.emplace(std::pair{entry.index, entry.term}, content);
+    const auto [known, first] = entries_.try_emplace(std::pair{entry.index, entry.term}, content);
     const auto& other = known->second;
     if (!first && (other.previous_term != content.previous_term || other.hash != content.hash)) {
       violated("n", node, ": logs differ before entry ", entry.index, " of term ", entry.term);

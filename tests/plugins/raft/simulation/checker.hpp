@@ -2,6 +2,7 @@
 
 #include <plugins/raft/core/core.hpp>
 
+#include <array>
 #include <map>
 #include <stdexcept>
 
@@ -13,7 +14,15 @@ public:
   using runtime_error::runtime_error;
 };
 
-using NodeId = std::uint32_t;
+using NodeId = std::uint32_t; ///< 1 to 9
+
+template <class Value>
+using ByNode = std::array<Value, 10>;
+
+/// Of a name such as "n3".
+[[nodiscard]] inline NodeId node_of(std::string_view name) {
+  return static_cast<NodeId>(name.at(1) - '0');
+}
 
 /// What one node has told others, or the application: it can never be taken back.
 struct Told {
@@ -74,8 +83,8 @@ private:
   void leads(NodeId node, const Core& core);
   void leader_commits(NodeId node, const Core& core);
 
-  std::map<NodeId, Seen> seen_;
-  std::map<NodeId, Told> told_;
+  ByNode<Seen> seen_;
+  ByNode<Told> told_;
   std::map<std::uint64_t, NodeId> leaders_;                            ///< by term
   std::map<std::pair<std::uint64_t, std::uint64_t>, Content> entries_; ///< by index, term
   std::vector<std::uint64_t> committed_{0};             ///< term by index; 0: not known

@@ -299,7 +299,7 @@ private:
   std::string unlike(Node& leads) {
     const auto& core = leads.core();
     for (const auto& server : core.configurations().latest().servers) {
-      const auto& node = *nodes_.at(std::stoul(server.id.substr(1)) - 1);
+      const auto& node = *nodes_.at(node_of(server.id) - 1);
       const bool same = node.core().log().last_index() == core.log().last_index() &&
                         node.core().log().last_term() == core.log().last_term() &&
                         node.state().index == core.commit_index() &&
@@ -317,7 +317,7 @@ private:
       if (!core.configurations().may_vote(node->name())) return false;
       const auto& members = core.configurations().latest();
       const auto granting = std::ranges::count_if(members.servers, [&](const auto& server) {
-        return server.voter() && would_vote(*nodes_.at(std::stoul(server.id.substr(1)) - 1), *node);
+        return server.voter() && would_vote(*nodes_.at(node_of(server.id) - 1), *node);
       });
       return static_cast<std::size_t>(granting) >= majority(members);
     });

@@ -10,7 +10,7 @@ Nanoseconds Network::latency() {
 }
 
 void Network::send(NodeId from, NodeId to, Lane lane, SendId send, Message message, Bytes request) {
-  auto& connection = connections_[{from, to, lane}];
+  auto& connection = connections_[from][to][static_cast<std::size_t>(lane)];
   if (!connection || connection->life != endpoints_.at(from)->life()) {
     connection = std::make_shared<Connection>();
     connection->from = from;
@@ -42,7 +42,7 @@ void Network::deliver(
     if (to.up() && world_.chance.of(0.3)) to.receive(request, nullptr, nullptr);
     return;
   }
-  if (blocked_.contains({connection->from, connection->to}) || !to.up()) return cut(connection);
+  if (blocked_[connection->from][connection->to] || !to.up()) return cut(connection);
   if (world_.chance.of(weather.again)) {
     world_.after(world_.chance.between(0, kSecond), [this, id = connection->to, request] {
       if (endpoints_.at(id)->up()) endpoints_.at(id)->receive(request, nullptr, nullptr);
@@ -61,8 +61,7 @@ void Network::answer(const std::shared_ptr<Connection>& connection) {
     world_.after(back - world_.now(), [this, connection, exchange] {
       auto& from = *endpoints_.at(connection->from);
       if (from.life() != connection->life || !from.up()) return;
-      const bool lost = connection->broken ||
-                        blocked_.contains({connection->to, connection->from}) ||
+      const bool lost = connection->broken || blocked_[connection->to][connection->from] ||
                         world_.chance.of(weather.cut_back);
       if (!lost) return from.answered(exchange);
       if (world_.chance.of(0.5)) {
@@ -79,11 +78,8 @@ void Network::answer(const std::shared_ptr<Connection>& connection) {
 void Network::cut(const std::shared_ptr<Connection>& connection) {
   if (connection->broken) return;
   connection->broken = true;
-  const Key key{connection->from, connection->to, connection->lane};
-  if (const auto at = connections_.find(key);
-      at != connections_.end() && at->second == connection) {
-    connections_.erase(at);
-  }
+  auto& lanes = connections_[connection->from][connection->to];
+  std::ranges::replace(lanes, connection, nullptr);
   // Sometimes the end is noticed, sometimes only a time-out tells.
   const auto delay = world_.chance.of(0.5) ? latency() : world_.chance.between(0, kSecond / 2);
   world_.after(delay, [this, connection, exchanges = std::move(connection->exchanges)] {
@@ -96,12 +92,13 @@ void Network::cut(const std::shared_ptr<Connection>& connection) {
 }
 
 void Network::drop(NodeId node) {
-  std::vector<std::shared_ptr<Connection>> gone;
-  for (const auto& [key, connection] : connections_) {
-    if (connection->from == node || connection->to == node) gone.push_back(connection);
+  for (const auto& from : connections_) {
+    for (auto lanes : from) { // a copy: what is cut leaves its lane
+      for (const auto& connection : lanes) {
+        if (connection && (connection->from == node || connection->to == node)) cut(connection);
+      }
+    }
   }
-  for (const auto& connection : gone)
-    cut(connection);
 }
 
 } // namespace switchyard::raft::simulation

@@ -6,7 +6,6 @@
 
 #include <deque>
 #include <memory>
-#include <set>
 
 namespace switchyard::raft::simulation {
 
@@ -69,7 +68,7 @@ class Network {
 public:
   explicit Network(World& world) : world_{world} {}
 
-  void attach(NodeId node, Endpoint& endpoint) { endpoints_[node] = &endpoint; }
+  void attach(NodeId node, Endpoint& endpoint) { endpoints_.at(node) = &endpoint; }
 
   void send(NodeId from, NodeId to, Lane lane, SendId send, Message message, Bytes request);
 
@@ -77,9 +76,9 @@ public:
   void answer(const std::shared_ptr<Connection>& connection);
 
   /// Nothing gets from one to the other any more; the way back is another thing.
-  void block(NodeId from, NodeId to) { blocked_.emplace(from, to); }
+  void block(NodeId from, NodeId to) { blocked_[from][to] = true; }
 
-  void unblock() { blocked_.clear(); }
+  void unblock() { blocked_ = {}; }
 
   /// The process of that node is gone.
   void drop(NodeId node);
@@ -87,7 +86,7 @@ public:
   Weather weather;
 
 private:
-  using Key = std::tuple<NodeId, NodeId, Lane>;
+  using Lanes = std::array<std::shared_ptr<Connection>, 3>;
 
   void cut(const std::shared_ptr<Connection>& connection);
   void deliver(
@@ -97,9 +96,9 @@ private:
   [[nodiscard]] Nanoseconds latency();
 
   World& world_;
-  std::map<NodeId, Endpoint*> endpoints_;
-  std::map<Key, std::shared_ptr<Connection>> connections_;
-  std::set<std::pair<NodeId, NodeId>> blocked_;
+  ByNode<Endpoint*> endpoints_{};
+  ByNode<ByNode<Lanes>> connections_; ///< from, to
+  ByNode<ByNode<bool>> blocked_{};    ///< from, to
 };
 
 } // namespace switchyard::raft::simulation

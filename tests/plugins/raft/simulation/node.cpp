@@ -12,9 +12,7 @@ namespace switchyard::raft::simulation {
 
 namespace {
 
-NodeId node_of(std::string_view name) {
-  return static_cast<NodeId>(std::stoul(std::string{name.substr(1)}));
-}
+constexpr std::size_t kMessageBytes = 256; // room for most
 
 Lane lane_of(const Message& message) {
   if (std::holds_alternative<Heartbeat>(message)) return Lane::Heartbeat;
@@ -169,12 +167,6 @@ void Node::crash(Crash crash) {
   }
   world_.checker.node_stopped(id_);
   network_.drop(id_);
-}
-
-void Node::later(Nanoseconds delay, std::function<void()> what) {
-  world_.after(delay, [this, life = life_, happen = std::move(what)] {
-    if (life == life_) happen();
-  });
 }
 
 void Node::act() {
@@ -388,6 +380,7 @@ void Node::carry_out(Answer& action) {
     }
   }
   auto& bytes = origin.exchange->answer;
+  bytes.reserve(kMessageBytes);
   std::visit(
       [&](const auto& body) {
         if constexpr (std::is_same_v<std::decay_t<decltype(body)>, std::monostate>) {
@@ -430,6 +423,7 @@ Bytes Node::encode(const Message& message, bool& readable) const {
       settings.core.address};
   const std::string_view leader = settings.core.address;
   Bytes bytes;
+  bytes.reserve(kMessageBytes);
   if (const auto* heartbeat = std::get_if<Heartbeat>(&message)) {
     append_request(
         bytes, raftwire::AppendEntriesRequest{header, heartbeat->term, leader, 0, 0, {}, 0});

@@ -6,6 +6,8 @@
 #include <plugins/raft/log/ballot_file.hpp>
 #include <plugins/raft/log/log.hpp>
 
+#include <functional>
+
 namespace switchyard::raft::simulation {
 
 /// What makes a node differ from others.
@@ -114,7 +116,14 @@ private:
   void finish_write();
   void act();
   void arm();
-  void later(Nanoseconds delay, std::function<void()> what);
+
+  /// Unless this life has ended by then.
+  template <class What>
+  void later(Nanoseconds delay, What what) {
+    world_.after(delay, [this, life = life_, happen = std::move(what)] {
+      if (life == life_) happen();
+    });
+  }
 
   void carry_out(SaveBallot& action);
   void carry_out(Append& action);

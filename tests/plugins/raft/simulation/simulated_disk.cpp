@@ -156,7 +156,10 @@ void SimulatedDisk::apply(std::vector<std::byte>& bytes, const Change& change) {
   if (bytes.size() < change.offset + change.bytes.size()) {
     bytes.resize(change.offset + change.bytes.size());
   }
-  std::ranges::copy(change.bytes, bytes.begin() + static_cast<std::ptrdiff_t>(change.offset));
+  std::copy(
+      change.bytes.begin(),
+      change.bytes.end(),
+      bytes.begin() + static_cast<std::ptrdiff_t>(change.offset));
 }
 
 } // namespace switchyard::raft::simulation

@@ -3,8 +3,9 @@
 #include "chance.hpp"
 #include "checker.hpp"
 
-#include <functional>
-#include <queue>
+#include <algorithm>
+#include <memory>
+#include <vector>
 
 namespace switchyard::raft::simulation {
 
@@ -22,17 +23,28 @@ public:
 
   [[nodiscard]] Nanoseconds now() const noexcept { return now_; }
 
-  void after(Nanoseconds delay, std::function<void()> what) {
-    events_.push({now_ + delay, ++arranged_, std::move(what)});
+  template <class What>
+  void after(Nanoseconds delay, What what) {
+    struct Own final : Happening {
+      explicit Own(What&& given) : what{std::move(given)} {}
+
+      void happen() override { what(); }
+
+      What what;
+    };
+
+    events_.push_back({now_ + delay, ++arranged_, std::make_unique<Own>(std::move(what))});
+    std::push_heap(events_.begin(), events_.end());
   }
 
   /// Lets everything happen up to `end`.
   void run_until(Nanoseconds end) {
-    while (!events_.empty() && events_.top().time <= end) {
-      auto event = std::move(const_cast<Event&>(events_.top()));
-      events_.pop();
+    while (!events_.empty() && events_.front().time <= end) {
+      std::pop_heap(events_.begin(), events_.end());
+      const auto event = std::move(events_.back());
+      events_.pop_back();
       now_ = event.time;
-      event.what();
+      event.what->happen();
     }
     now_ = end;
   }
@@ -50,17 +62,23 @@ public:
   Checker checker;
 
 private:
+  /// In place of a std::function, which is slow to move about in a heap.
+  struct Happening {
+    virtual ~Happening() = default;
+    virtual void happen() = 0;
+  };
+
   struct Event {
     Nanoseconds time;
     std::uint64_t order;
-    std::function<void()> what;
+    std::unique_ptr<Happening> what;
 
     bool operator<(const Event& other) const noexcept {
-      return std::pair{time, order} > std::pair{other.time, other.order};
+      return time != other.time ? time > other.time : order > other.order;
     }
   };
 
-  std::priority_queue<Event> events_;
+  std::vector<Event> events_; ///< a heap, the next one on top
   Nanoseconds now_ = 0;
   std::uint64_t arranged_ = 0;
   std::uint64_t trace_ = 14695981039346656037U;
