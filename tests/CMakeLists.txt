@@ -24,10 +24,13 @@ target_link_libraries(tests_directories PRIVATE switchyard_warnings)
 
 option(SWITCHYARD_UNITS "Build all units; else only those that say OPTIMIZED" ON)
 
-# switchyard_test(name [OPTIMIZED] SOURCES … USES …): one GoogleTest program; every TEST in it is a ctest.
+# switchyard_test(name [OPTIMIZED] [TIMEOUT seconds] SOURCES … USES …): one GoogleTest program; every TEST in it is a ctest.
 # OPTIMIZED: the sanitizer builds, where units find most, do not run all of it.
 function(switchyard_test name)
-  cmake_parse_arguments(arg "OPTIMIZED" "LABEL" "SOURCES;USES" ${ARGN})
+  cmake_parse_arguments(arg "OPTIMIZED" "LABEL;TIMEOUT" "SOURCES;USES" ${ARGN})
+  if(NOT arg_TIMEOUT)
+    set(arg_TIMEOUT 600)
+  endif()
   add_executable(${name} ${arg_SOURCES})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE switchyard_test_options tests_directories GTest::gtest_main ${arg_USES})
@@ -46,7 +49,7 @@ function(switchyard_test name)
   if(SWITCHYARD_SANITIZER_OPTIONS)
     set(environment ENVIRONMENT ${SWITCHYARD_SANITIZER_OPTIONS})
   endif()
-  gtest_discover_tests(${name} TEST_PREFIX "${name}:" PROPERTIES LABELS "unit;${arg_LABEL}" TIMEOUT 600
+  gtest_discover_tests(${name} TEST_PREFIX "${name}:" PROPERTIES LABELS "unit;${arg_LABEL}" TIMEOUT ${arg_TIMEOUT}
     ${environment} DISCOVERY_TIMEOUT 60)
 endfunction()
 

@@ -16,7 +16,8 @@ switchyard_test(plugins_raft OPTIMIZED
     node_trouble_test.cpp snapshot_test.cpp
   USES tests_raft_simulation tests_raft_vectors tests_peer switchyard::plugin_raft)
 set_target_properties(plugins_raft PROPERTIES UNITY_BUILD OFF) # its files name things alike
-switchyard_test(plugins_raft_simulation OPTIMIZED SOURCES simulation_test.cpp
+# tests/run gives it the time that nothing else wants, which for a long while may be none.
+switchyard_test(plugins_raft_simulation OPTIMIZED TIMEOUT 5400 SOURCES simulation_test.cpp
   USES tests_raft_simulation switchyard::plugin_raft_core)
 
 # The core once more, with mistakes in it that can be switched on. The sanitizers have nothing to say about those.
