@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+"""A large state is saved while writes go on, and restored into an empty cluster: every server there has it, key by key."""
+
+import concurrent.futures
+import itertools
+import threading
+import time
+import unittest
+
+from catalog_archive import put  # first: it says where the others are
+from backups import RESTORE, ask
+from catalog_nodes import Clustered
+from raft_nodes import until
+from server import SOAK
+
+KEYS = 1_000_000 if SOAK else 20_000
+
+
+class LargeState(Clustered):
+    def save_under_writes(self, member):
+        """(answer, archive). Each write makes a key of its own, in turn before and behind all others."""
+        saved = threading.Event()
+
+        def write():
+            for number in itertools.count():
+                last = saved.is_set()
+                self.assertTrue(put(member.at, f"rpcbench/{'!~'[number % 2]}{number}", b"meanwhile"))
+                if last:
+                    return
+
+        with concurrent.futures.ThreadPoolExecutor(1) as beside:
+            writer = beside.submit(write)
+            try:
+                return ask(member.at)
+            finally:
+                saved.set()
+                writer.result()
+
+    def test_is_restored_as_it_was_at_one_index(self):
+        (source,) = self.cluster(1)
+        empty = self.cluster(3)
+        until(lambda: put(source.at, "ready", b""), "a leader")
+        filled = source.client("KVS.Apply", "-fill", str(KEYS))
+        self.assertEqual(filled.get("keys"), KEYS, filled)
+        begin = time.monotonic()
+        answer, archive = self.save_under_writes(source)
+        saving = time.monotonic() - begin
+        self.assertEqual(answer["Error"], b"")
+
+        until(lambda: put(empty[0].at, "ready", b""), "a leader of the others")
+        begin = time.monotonic()
+        self.assertEqual(ask(empty[0].at, body=archive, Op=RESTORE)[0]["Error"], b"")
+        for member in empty:
+            until(lambda member=member: member.serves("KVS.Get", "-stale", "-no-seed", "-warmup", "0s"), "the state")
+        restoring = time.monotonic() - begin
+
+        seen = source.client("KVS.List", "-copies", ",".join(member.at for member in empty), "-up-to", str(answer["Index"]))
+        self.assertGreaterEqual(seen.get("equal", 0), KEYS, seen)
+        self.assertGreater(seen["later"], 0)
+        print(f"{seen['equal']} keys saved in {saving:.1f} s beside {seen['later']} writes; three servers had them after {restoring:.1f} s")
+
+
+if __name__ == "__main__":
+    unittest.main()
