@@ -86,14 +86,33 @@ TEST(Staging, IsNotFooledByAFileThatChangesLater) {
   EXPECT_EQ(MappedFile{*copy}.bytes().size(), whole.size());
 }
 
+/// Makes `directory` a file system of its own, for this process alone.
+bool mount_at(const std::filesystem::path& directory, unsigned long flags, const char* options) {
+  std::filesystem::create_directory(directory);
+  return ::unshare(CLONE_NEWNS) == 0 &&
+         ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
+         ::mount("none", directory.c_str(), "tmpfs", flags, options) == 0;
+}
+
+TEST(Staging, SaysThatThereIsNoRoomAndKeepsNoHalfCopy) {
+  const Yard yard;
+  if (!mount_at(yard.data_dir(), 0, "size=8k")) GTEST_SKIP() << "only root can mount";
+  const auto source = yard.put("one").string();
+  auto directory = StagingDirectory::open(yard.data_dir());
+  ASSERT_TRUE(directory) << directory.error().text;
+  const auto staged = directory->stage({"one", source, "plugins.toml:1"});
+  ASSERT_FALSE(staged);
+  EXPECT_EQ(
+      staged.error().text,
+      "plugin one: " + source + " cannot be copied to " + directory->path() +
+          ": No space left on device");
+  EXPECT_TRUE(std::filesystem::is_empty(directory->path()));
+  EXPECT_EQ(::umount2(yard.data_dir().c_str(), MNT_DETACH), 0);
+}
+
 TEST(Staging, SaysThatNoCodeCanRunThere) {
   const Yard yard;
-  std::filesystem::create_directory(yard.data_dir());
-  if (::unshare(CLONE_NEWNS) != 0 ||
-      ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
-      ::mount("none", yard.data_dir().c_str(), "tmpfs", MS_NOEXEC, nullptr) != 0) {
-    GTEST_SKIP() << "only root can mount";
-  }
+  if (!mount_at(yard.data_dir(), MS_NOEXEC, nullptr)) GTEST_SKIP() << "only root can mount";
   const auto directory = StagingDirectory::open(yard.data_dir());
   ASSERT_FALSE(directory);
   EXPECT_EQ(
