@@ -117,6 +117,11 @@ constexpr std::array kSentences{
         "compile it with -fPIC and without -ftls-model=initial-exec, or run it with isolation = "
         "\"process\""},
     Sentence{
+        FullProtobuf,
+        "{} has generated code of protobuf's full runtime, which ends the process when it is "
+        "loaded a second time: generate it with option optimize_for = LITE_RUNTIME, or run it with "
+        "isolation = \"process\""},
+    Sentence{
         PrivateLibrary,
         "{} needs {}, which is not one of the libraries that the host shares with plugins: link it "
         "statically, or run the plugin with isolation = \"process\""},

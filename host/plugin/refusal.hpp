@@ -49,6 +49,7 @@ enum class RefusalCode : std::uint8_t {
   UniqueSymbols,
   NoDelete,
   StaticTls,
+  FullProtobuf,
   PrivateLibrary,
   IsolatedRequires,
   IsolatedProvides,

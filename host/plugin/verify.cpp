@@ -79,6 +79,12 @@ constexpr bool is_descriptor(std::string_view name) noexcept {
   return name == SY_PLUGIN_SYMBOL;
 }
 
+/// What generated code calls when it is loaded; the pool that it adds to outlives a plugin. Source:
+/// protobuf 3.21, generated_message_reflection.h.
+constexpr bool adds_descriptors(std::string_view name) noexcept {
+  return name.starts_with("_ZN6google8protobuf8internal20AddDescriptorsRunner");
+}
+
 /// What would keep the file from being loaded alone or unloaded again.
 std::optional<Refusal> hazard(const ElfFile& file, std::string_view plugin, std::string_view path) {
   if (!file.unique.empty()) return refuse(UniqueSymbols, plugin, {path, listed(file.unique)});
@@ -87,6 +93,8 @@ std::optional<Refusal> hazard(const ElfFile& file, std::string_view plugin, std:
   if (!others.empty()) return refuse(SymbolsExtra, plugin, {path, listed(others)});
   if (file.no_delete) return refuse(NoDelete, plugin, {path});
   if (file.static_tls) return refuse(StaticTls, plugin, {path});
+  if (std::ranges::any_of(file.imported, adds_descriptors))
+    return refuse(FullProtobuf, plugin, {path});
   for (const auto library : file.needed) {
     if (!is_platform_library(library)) return refuse(PrivateLibrary, plugin, {path, library});
   }

@@ -36,6 +36,12 @@ target_compile_options(fixture_unique_symbol PRIVATE $<$<COMPILE_LANG_AND_ID:CXX
 fixture(nodelete)
 target_link_options(fixture_nodelete PRIVATE -Wl,-z,nodelete)
 fixture(static_tls STATIC_TLS)
+find_package(Protobuf 3.21 REQUIRED)
+fixture(full_protobuf)
+file(CONFIGURE OUTPUT full_runtime.proto CONTENT "syntax = 'proto3'; message Nothing {}\n") # no schema in the tree may be so
+protobuf_generate(TARGET fixture_full_protobuf PROTOS ${CMAKE_CURRENT_BINARY_DIR}/full_runtime.proto
+  IMPORT_DIRS ${CMAKE_CURRENT_BINARY_DIR} APPEND_PATH)
+target_link_libraries(fixture_full_protobuf PRIVATE protobuf::libprotobuf)
 fixture(private_library)
 fixture(missing_library MISSING_LIBRARY)
 fixture(brings_platform MISSING_LIBRARY)

@@ -29,7 +29,12 @@ TEST(Verify, GivesThePlatformLibrariesThatAPluginNeeds) {
 
 TEST(Verify, AProcessOfItsOwnTakesWhatCouldNotBeUnloaded) {
   for (const auto* name :
-       {"exports_more", "unique_symbol", "nodelete", "static_tls", "private_library"}) {
+       {"exports_more",
+        "unique_symbol",
+        "nodelete",
+        "static_tls",
+        "full_protobuf",
+        "private_library"}) {
     const auto bytes = read_file(fixture(name));
     EXPECT_FALSE(verify_plugin(name, name, as_span(bytes))) << name;
     const auto verified = verify_plugin(name, name, as_span(bytes), Isolation::Process);
