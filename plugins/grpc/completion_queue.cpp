@@ -49,6 +49,7 @@ void CompletionQueue::run() noexcept {
     const auto event = grpc_completion_queue_next(queue_, never, nullptr);
     if (event.type == GRPC_QUEUE_SHUTDOWN) return;
     const auto& completion = *static_cast<Completion*>(event.tag);
+    BOOST_VERIFY(completion.asked_.load(std::memory_order_acquire));
     completion.run_(completion.owner_, event.success != 0);
   }
 }

@@ -5,6 +5,7 @@
 
 #include <grpc/grpc.h>
 
+#include <atomic>
 #include <vector>
 
 namespace switchyard::grpc {
@@ -22,13 +23,18 @@ public:
   Completion& operator=(const Completion&) = delete;
 
   /// What gRPC gets.
-  [[nodiscard]] void* tag() noexcept { return this; }
+  [[nodiscard]] void* tag() noexcept {
+    asked_.store(true, std::memory_order_release);
+    return this;
+  }
 
 private:
   friend class CompletionQueue;
 
   const Run run_;
   void* const owner_;
+  // gRPC orders question and answer as well, but where the thread sanitizer cannot see it.
+  std::atomic<bool> asked_ = false;
 };
 
 /// gRPC's completion queue and the threads that look after it: they read and write the sockets of

@@ -118,7 +118,7 @@ endforeach()
 target_link_options(faulty_nodelete PRIVATE -Wl,-z,nodelete)
 
 # What the tests labelled so load, for a preset that builds no more.
-add_custom_target(smoke DEPENDS switchyard netrpc echo forwarder ${versions})
+add_custom_target(smoke DEPENDS switchyard netrpc grpc grpc_echo echo forwarder ${versions})
 
 switchyard_system_test(forwarding LABELS smoke beside)
 switchyard_system_test(tls_table LABELS smoke beside)
@@ -151,7 +151,7 @@ endif()
 # python3-grpcio is in Debian's python3, whatever other one comes first.
 find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH)
 if(DEBIAN_PYTHON)
-  switchyard_system_test(grpc_calls PYTHON ${DEBIAN_PYTHON} LABELS beside)
+  switchyard_system_test(grpc_calls PYTHON ${DEBIAN_PYTHON} LABELS smoke beside)
   switchyard_system_test(stored_plugins PYTHON ${DEBIAN_PYTHON} LABELS beside)
   switchyard_system_test(swap_interfaces PYTHON ${DEBIAN_PYTHON} LABELS beside)
 endif()
