@@ -36,6 +36,7 @@ Connection::~Connection() {
   hold(0);
   stop_timer(opening_timer_);
   stop_timer(stall_timer_);
+  stop_timer(windows_timer_);
   stop_timer(end_timer_);
   const auto why = reason();
   close_inner(why);
@@ -75,6 +76,7 @@ void Connection::end() noexcept {
 void Connection::end_turn() {
   if (!end_ && leave_wanted_) say_leave();
   if (!end_ && finish_) say_goodbye();
+  if (!end_) watch_windows();
   if (!end_) watch_leaving();
   if (!end_) wait_to_read(inward_);
   if (!end_) wait_to_read(outward_);
@@ -221,6 +223,20 @@ void Connection::stalled(void* self) {
   connection.stall_timer_ = nullptr;
   connection.finish_ = SY_CLOSE_TIMED_OUT;
   connection.end();
+  connection.end_turn();
+}
+
+// A client may also take nothing while its socket takes everything, and answer pings meanwhile.
+void Connection::watch_windows() {
+  if (finish_ || windows_timer_ != nullptr || !walker_.windows_matter()) return;
+  start_timer(windows_timer_, &Connection::look_at_windows, loop_.config.write_timeout);
+}
+
+void Connection::look_at_windows(void* self) {
+  auto& connection = *static_cast<Connection*>(self);
+  connection.windows_timer_ = nullptr;
+  const auto error = connection.walker_.look_at_windows();
+  if (error && !connection.finish_) connection.cut(*error);
   connection.end_turn();
 }
 

@@ -79,6 +79,7 @@ private:
   static void written(void* flow, sy_status status, std::size_t transferred);
   static void silent(void* self);
   static void stalled(void* self);
+  static void look_at_windows(void* self);
   static void ran_out(void* self);
 
   [[nodiscard]] bool may_read(const Flow& flow) const noexcept;
@@ -96,6 +97,7 @@ private:
   void cut(http2::Error error);
   void finish(sy_close_reason reason);
   void say_goodbye();
+  void watch_windows();
   void watch_leaving();
   /// Instead of the one before, if there is one.
   void start_timer(sy_timer*& timer, sy_callback fire, std::chrono::nanoseconds delay);
@@ -112,6 +114,7 @@ private:
   Flow outward_;                      ///< gRPC to client
   sy_timer* opening_timer_ = nullptr; ///< until the client's first SETTINGS
   sy_timer* stall_timer_ = nullptr;
+  sy_timer* windows_timer_ = nullptr; ///< while many streams are open
   sy_timer* end_timer_ = nullptr; ///< of a client that has been told to leave, or of the goodbye
   std::optional<sy_close_reason> finish_; ///< gRPC has gone, and the client is to go, for this
   bool draining_ = false;

@@ -20,6 +20,7 @@ const char* text(Error error) noexcept {
   case Error::TooManyContinuations: return "too many CONTINUATION frames";
   case Error::TooManyStreams: return "too many streams open";
   case Error::TooMuchUnanswered: return "the server holds too much of what was sent";
+  case Error::WindowsHeld: return "too many windows held at zero";
   case Error::SettingsUnacknowledged: return "SETTINGS not acknowledged";
   case Error::BadPreface: return "not an HTTP/2 preface";
   case Error::SettingsExpected: return "first frame is not SETTINGS";

@@ -22,6 +22,7 @@ enum class Error {
   TooManyContinuations,   ///< CONTINUATION frames of one header block
   TooManyStreams,         ///< streams open at once
   TooMuchUnanswered,      ///< messages that the server holds; for the driver, who knows of others
+  WindowsHeld,            ///< streams on which the server may send nothing, for too long
   SettingsUnacknowledged, ///< calls go on, the server's SETTINGS are ignored; SettingsTimeout
 
   // Not HTTP/2: ErrorCode::ProtocolError.

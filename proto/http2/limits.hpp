@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 struct Limits {
   /// Streams open at once. The server should advertise this number or less as
   /// SETTINGS_MAX_CONCURRENT_STREAMS, which holds as soon as the client has acknowledged it:
-  /// clients keep to what they are told. Twice Consul's 2048; 16 bytes each.
+  /// clients keep to what they are told. Twice Consul's 2048; 24 bytes each.
   std::size_t streams_max = 4096;
 
   /// Bytes of a header block, HEADERS and CONTINUATIONs together, padding included. gRPC refuses
@@ -38,6 +38,10 @@ struct Limits {
   /// Bytes of one stream that count as unanswered otherwise: such a message, and what the server
   /// lets come behind it.
   std::uint32_t unanswered_bytes_max = 8U << 20;
+
+  /// Streams whose window may stay at zero from one Walker::look_at_windows to the next. For each
+  /// the server holds a message. A client may well pause some that it has no time to read.
+  std::size_t stalled_streams_max = 100;
 
   /// Streams given up before the server had answered: RST_STREAM, by the client, or by the server
   /// in reply to a broken stream. Every stream the server finishes gives one back, and pays for the

@@ -57,7 +57,7 @@ void Streams::read(
     std::uint32_t stream, std::span<const std::byte> payload, std::uint32_t message_max) noexcept {
   const auto place = find(stream);
   if (place == entries_.end() || place->too_large) return;
-  auto& [_, unanswered, left, prefix, too_large] = *place;
+  auto& [_, unanswered, left, prefix, too_large, window] = *place;
   while (!payload.empty()) {
     if (prefix < kPrefixSize) {
       left = prefix == 0 ? 0 : left << 8 | std::to_integer<std::uint32_t>(payload[0]);
@@ -85,6 +85,17 @@ void Streams::answer(std::uint32_t stream) noexcept {
   if (unanswered_ == 0) return;
   const auto place = find(stream);
   if (place != entries_.end()) unanswered_ -= std::exchange(place->unanswered, 0);
+}
+
+void Streams::change_window(std::uint32_t stream, std::int64_t bytes) noexcept {
+  if (const auto place = find(stream); place != entries_.end()) place->window.change(bytes);
+}
+
+std::size_t Streams::look_at_windows(std::uint32_t initial) noexcept {
+  std::size_t stalled = 0;
+  for (auto& entry : entries_)
+    if (entry.window.look(initial)) ++stalled;
+  return stalled;
 }
 
 Streams::Entries::iterator Streams::find(std::uint32_t stream) noexcept {

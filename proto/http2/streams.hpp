@@ -1,5 +1,7 @@
 #pragma once
 
+#include <proto/http2/window.hpp>
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -10,8 +12,9 @@ namespace switchyard::http2 {
 /// Who sends.
 enum class Side : std::uint8_t { Client, Server };
 
-/// Which streams are open, which side may still send on them, and how much the client has sent that
-/// the server has not answered: 16 bytes a stream. Knows nothing of idle and closed streams.
+/// Which streams are open, which side may still send on them, how much the client has sent that the
+/// server has not answered, and how much the server may send: 24 bytes a stream. Knows nothing of
+/// idle and closed streams.
 /// Only ids that a client may use: odd ones.
 class Streams {
 public:
@@ -39,6 +42,12 @@ public:
   /// The server has sent something on `stream`: it has what came before.
   void answer(std::uint32_t stream) noexcept;
 
+  /// The client has granted `bytes` on `stream`, if it is open; below 0 the server has sent them.
+  void change_window(std::uint32_t stream, std::int64_t bytes) noexcept;
+
+  /// How many have stalled (Window::look), where a window begins at `initial` bytes.
+  [[nodiscard]] std::size_t look_at_windows(std::uint32_t initial) noexcept;
+
   /// What has come on all of them since the server last sent something there.
   [[nodiscard]] std::size_t unanswered() const noexcept { return unanswered_; }
 
@@ -51,6 +60,7 @@ private:
     std::uint32_t message_left = 0; ///< bytes still to come; while its prefix comes, what that says
     std::uint8_t prefix = 0;        ///< bytes of it that have come
     bool too_large = false;         ///< a message was, which the server holds until it is whole
+    Window window{};
   };
 
   using Entries = std::vector<Entry>;

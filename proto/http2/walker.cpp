@@ -19,8 +19,12 @@ static_assert(kHeaderSize + kGoAwaySize - 1 <= kHeldMax);
 // Where in a GOAWAY frame its code stands; source: RFC 9113 §6.8.
 constexpr std::size_t kGoAwayCodeAt = kHeaderSize + 4;
 
+// Of a WINDOW_UPDATE without its reserved bit; source: RFC 9113 §6.9.
+constexpr std::uint32_t kIncrement = 0x7fff'ffff;
+
 // Setting ids; source: RFC 9113 §6.5.2.
 constexpr std::uint16_t kMaxConcurrentStreams = 3;
+constexpr std::uint16_t kInitialWindowSize = 4;
 constexpr std::uint16_t kMaxFrameSize = 5;
 
 // What a frame that opens a stream or answers gives back to Limits::window_updates.
@@ -45,9 +49,9 @@ Passage Walker::walk(std::span<const std::byte> bytes, Time now) {
   Passage passage;
   auto rest = bytes;
   while (true) {
-    if (kSide == Side::Server && settings_left_ > 0) {
-      rest = rest.subspan(read_settings(rest));
-      if (settings_left_ > 0) break;
+    if (direction.settings_left > 0) {
+      rest = rest.subspan(read_settings(kSide, rest));
+      if (direction.settings_left > 0) break;
     }
     const auto skipped = std::min<std::size_t>(direction.payload_left, rest.size());
     if (kSide == Side::Client && data_stream_ != 0)
@@ -61,12 +65,17 @@ Passage Walker::walk(std::span<const std::byte> bytes, Time now) {
     const auto header = decode_header(rest.first<kHeaderSize>());
     const auto is_goaway = header.type == FrameType::GoAway && header.length >= kGoAwaySize;
     if (is_goaway && rest.size() < kHeaderSize + kGoAwaySize) break;
+    const auto is_grant = kSide == Side::Client && header.type == FrameType::WindowUpdate &&
+                          header.length == kWindowUpdateSize;
+    if (is_grant && rest.size() < kHeaderSize + kWindowUpdateSize) break;
     passage.error =
         kSide == Side::Client ? on_client_frame(header, now) : on_server_frame(header, now);
     if (passage.error) break;
     if (is_goaway) {
       direction.gone_away = ErrorCode{boost::endian::load_big_u32(octets(rest) + kGoAwayCodeAt)};
     }
+    if (is_grant)
+      grant(header.stream, boost::endian::load_big_u32(octets(rest) + kHeaderSize) & kIncrement);
     direction.payload_left = header.length;
     rest = rest.subspan(kHeaderSize);
   }
@@ -94,19 +103,34 @@ bool Walker::may_insert() const noexcept {
   return server_.begun && server_.payload_left == 0 && server_.block_stream == 0;
 }
 
+std::optional<Error> Walker::look_at_windows() noexcept {
+  auto stalled = streams_.look_at_windows(initial_window_);
+  if (window_.look(kInitialWindow)) stalled = streams_.count();
+  if (stalled > limits_->stalled_streams_max) return Error::WindowsHeld;
+  return {};
+}
+
+void Walker::grant(std::uint32_t stream, std::uint32_t bytes) noexcept {
+  stream == 0 ? window_.change(bytes) : streams_.change_window(stream, bytes);
+}
+
 // Whole settings only: what is left of one is held back.
-std::size_t Walker::read_settings(std::span<const std::byte> bytes) noexcept {
+std::size_t Walker::read_settings(Side side, std::span<const std::byte> bytes) noexcept {
+  auto& direction = side == Side::Client ? client_ : server_;
   auto rest = bytes;
-  while (settings_left_ > 0 && rest.size() >= kSettingSize) {
+  while (direction.settings_left > 0 && rest.size() >= kSettingSize) {
+    const auto id = boost::endian::load_big_u16(octets(rest));
     const auto value = boost::endian::load_big_u32(octets(rest) + 2);
-    switch (boost::endian::load_big_u16(octets(rest))) {
-    case kMaxConcurrentStreams: advertised_streams_ = std::max(advertised_streams_, value); break;
-    case kMaxFrameSize: frame_bytes_max_ = std::max(frame_bytes_max_, value); break;
-    default: break;
+    if (side == Side::Client) {
+      if (id == kInitialWindowSize) initial_window_ = value;
+    } else if (id == kMaxConcurrentStreams) {
+      advertised_streams_ = std::max(advertised_streams_, value);
+    } else if (id == kMaxFrameSize) {
+      frame_bytes_max_ = std::max(frame_bytes_max_, value);
     }
     rest = rest.subspan(kSettingSize);
-    settings_left_ -= kSettingSize;
-    server_.payload_left -= kSettingSize;
+    direction.settings_left -= kSettingSize;
+    direction.payload_left -= kSettingSize;
   }
   return bytes.size() - rest.size();
 }
@@ -223,6 +247,7 @@ Walker::Verdict Walker::on_client_settings(const Header& header, Time now) {
   if (is_ack ? header.length != 0 : header.length % kSettingSize != 0) {
     return Error::FrameLengthWrong;
   }
+  client_.settings_left = header.length;
   acknowledged_ = acknowledged_ || (is_ack && server_.begun);
   return charge(overhead_, limits_->overhead, Error::SettingsFlood, now);
 }
@@ -235,6 +260,9 @@ Walker::Verdict Walker::on_server_frame(const Header& header, Time now) {
 
   switch (header.type) {
   case FrameType::Data:
+    window_.change(-std::int64_t{header.length});
+    streams_.change_window(header.stream, -std::int64_t{header.length});
+    [[fallthrough]];
   case FrameType::Headers:
     streams_.answer(header.stream);
     pings_.give(limits_->pings, 1, now);
@@ -255,7 +283,7 @@ Walker::Verdict Walker::on_server_frame(const Header& header, Time now) {
   case FrameType::Settings:
     server_.begun = true;
     if (header.has(Flag::Ack)) return {};
-    settings_left_ = header.length - header.length % kSettingSize;
+    server_.settings_left = header.length - header.length % kSettingSize;
     overhead_.give(limits_->overhead, 1, now);
     return {};
 

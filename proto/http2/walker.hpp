@@ -33,8 +33,8 @@ inline constexpr std::size_t kHeldMax = kPreface.size() - 1;
 /// Walks along the frames of one HTTP/2 connection in both directions, between a client and a
 /// server that is no match for a hostile one. Follows frame boundaries, streams and the server's
 /// settings; counts what costs the server more than the client. Does not decode HPACK and looks at
-/// no payload but that of SETTINGS and GOAWAY and the lengths of a client's messages. Allocates
-/// nothing but 16 bytes a stream that is open.
+/// no payload but that of SETTINGS, WINDOW_UPDATE and GOAWAY and the lengths of a client's
+/// messages. Allocates nothing but 24 bytes a stream that is open.
 ///
 /// The verdict and the bytes passed on depend on the bytes and on the order of calls, not on how
 /// the bytes are split. Not thread-safe, never blocks, never reads a clock; a time is nanoseconds
@@ -66,6 +66,16 @@ public:
   /// there: what the server may hold of messages that nobody has dealt with.
   [[nodiscard]] std::size_t unanswered() const noexcept { return streams_.unanswered(); }
 
+  /// True while so many streams are open that look_at_windows() could find too many.
+  [[nodiscard]] bool windows_matter() const noexcept {
+    return open_streams() > limits_->stalled_streams_max;
+  }
+
+  /// Error::WindowsHeld when too many streams have had no room since the last look, in a window of
+  /// their own or in the connection's. The time between two looks is what a client has to grant
+  /// some.
+  [[nodiscard]] std::optional<Error> look_at_windows() noexcept;
+
   /// The highest stream the client has opened, 0 before the first; what a final GOAWAY names.
   [[nodiscard]] std::uint32_t last_stream() const noexcept { return last_stream_; }
 
@@ -78,9 +88,10 @@ public:
 private:
   /// Where one direction stands.
   struct Direction {
-    std::uint32_t payload_left = 0; ///< of the frame whose header was the last
-    std::uint32_t block_stream = 0; ///< whose header block has not ended; 0 outside of blocks
-    bool begun = false;             ///< the first SETTINGS have come
+    std::uint32_t payload_left = 0;  ///< of the frame whose header was the last
+    std::uint32_t block_stream = 0;  ///< whose header block has not ended; 0 outside of blocks
+    std::uint32_t settings_left = 0; ///< of that payload, what is to be read as SETTINGS
+    bool begun = false;              ///< the first SETTINGS have come
     std::optional<ErrorCode> gone_away;
   };
 
@@ -89,7 +100,8 @@ private:
 
   template <Side>
   Passage walk(std::span<const std::byte> bytes, Time now);
-  std::size_t read_settings(std::span<const std::byte> bytes) noexcept;
+  std::size_t read_settings(Side side, std::span<const std::byte> bytes) noexcept;
+  void grant(std::uint32_t stream, std::uint32_t bytes) noexcept;
 
   Verdict on_client_frame(const Header& header, Time now);
   Verdict on_client_data(const Header& header, Time now);
@@ -116,7 +128,10 @@ private:
   // What the server has advertised at most; a client may not know better yet.
   std::uint32_t frame_bytes_max_ = 16384; ///< RFC 9113 §6.5.2
   std::uint32_t advertised_streams_ = 0;  ///< 0: no bound
-  std::uint32_t settings_left_ = 0;       ///< bytes of the server's SETTINGS to be read
+
+  // What the client lets the server send.
+  Window window_;                                 ///< of the connection
+  std::uint32_t initial_window_ = kInitialWindow; ///< of a stream
 
   std::uint32_t data_stream_ = 0; ///< of the client's frame, when that is DATA
   std::uint32_t last_stream_ = 0;

@@ -2,7 +2,7 @@
 """Floods of HTTP/2 that gRPC 1.51 by itself does not withstand, and a well-behaved client beside them that must not notice.
 
 Each attack ends with the same account: the attacker was closed and counted, the witness saw no error, the server holds
-the descriptors and about the memory it held before. `direct_listeners` has no walker, so none of this holds there.
+no connection and about the memory it held before. `direct_listeners` has no walker, so none of this holds there.
 """
 
 import contextlib
@@ -28,6 +28,8 @@ MIB = 1 << 20
 
 
 class Attack(unittest.TestCase):
+    WRITE_TIMEOUT = "2s"
+
     def setUp(self):
         self.server = self.enterContext(Server(
             limits={"connections_per_client": 0},
@@ -35,7 +37,7 @@ class Attack(unittest.TestCase):
                 {"name": "server", "address": "127.0.0.1:0"},
                 {"name": "grpc", "address": "127.0.0.1:0", "protocol": "grpc.external"},
             ],
-            plugins={"grpc": {"library": "grpc.so", "config": {"write_timeout": "2s", "message_memory": 32 * MIB}}, "echo": {"library": "grpc_echo.so"}},
+            plugins={"grpc": {"library": "grpc.so", "config": {"write_timeout": self.WRITE_TIMEOUT, "message_memory": 32 * MIB}}, "echo": {"library": "grpc_echo.so"}},
         ))  # fmt: skip
         self.witness = Witness(self.server.addresses["grpc"])
         self.addCleanup(self.witness.kill)
@@ -215,8 +217,9 @@ class Floods(Attack):
         self.account()
 
 
-class Held(Attack):
+class Windows(Attack):
     STREAMS = 1000
+    WRITE_TIMEOUT = "6s"  # in twice that a busy machine has opened them all
 
     def test_windows_held_at_zero(self):
         """1 000 calls whose answers of 1 MiB may not be sent: each stands still with one message."""
@@ -231,8 +234,17 @@ class Held(Attack):
             client.send_data(stream, body[16_000:], END_STREAM)
         client.send(window)
         self.assertTrue(settles(lambda: self.count("calls") >= self.STREAMS), f"{self.count('calls')} calls")
+        self.assert_holds_little()
+        while (got := client.read()).kind != GOAWAY:
+            if got.kind == PING and not got.flags & ACK:
+                client.send(frame(PING, ACK, 0, got.payload))
+        self.assertEqual(got.payload[8:], b"too many windows held at zero")
+        self.assert_cut(got)
+        self.assertEqual(wire.read_to_end(client.connection), b"")
         self.account()
 
+
+class Held(Attack):
     def test_messages_without_an_end(self):
         """2 000 calls of which each has sent 60 KiB of a message of 1 MiB."""
         client = self.attacker()

@@ -75,8 +75,11 @@ inline Bytes priority(std::uint32_t stream) {
   return frame(FrameType::Priority, stream, 5);
 }
 
-inline Bytes window_update(std::uint32_t stream) {
-  return frame(FrameType::WindowUpdate, stream, 4);
+inline Bytes window_update(std::uint32_t stream, std::uint32_t increment = 0) {
+  auto bytes = frame(FrameType::WindowUpdate, stream, 4);
+  for (auto octet = bytes.rbegin(); increment != 0; ++octet, increment >>= 8)
+    *octet = static_cast<std::byte>(increment);
+  return bytes;
 }
 
 /// SETTINGS, and what they set.

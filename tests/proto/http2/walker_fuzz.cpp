@@ -18,6 +18,7 @@ constexpr Limits kSmall{
     .unacknowledged_bytes_max = 800,
     .message_bytes_max = 9,
     .unanswered_bytes_max = 20,
+    .stalled_streams_max = 1,
     .resets = {.burst = 3},
     .pings = {.burst = 3},
     .window_updates = {.burst = 6},
@@ -38,6 +39,7 @@ struct Outcome {
   Flow server;
   std::size_t open_streams = 0;
   std::size_t unanswered = 0;
+  std::size_t windows_held = 0; ///< after how many turns
   std::uint32_t last_stream = 0;
   bool may_insert = false;
 
@@ -75,6 +77,7 @@ Outcome play(std::span<const std::byte> conversation, std::size_t piece) {
       feed(walker, flow, side, part);
       bytes = bytes.subspan(part.size());
     }
+    if (walker.look_at_windows()) ++outcome.windows_held;
   }
   outcome.open_streams = walker.open_streams();
   outcome.unanswered = walker.unanswered();

@@ -61,6 +61,50 @@ TEST(Http2Walker, PassesWhatClientsSay) {
   }
 }
 
+TEST(Http2Walker, FindsWindowsThatAreHeldAtZero) {
+  const auto calls = call(1) + call(3) + call(5);
+  const auto initial = [](std::uint32_t bytes) { return settings({{3, 7}, {4, bytes}}); };
+  const auto answers = data(1, 10) + data(3, 10) + data(5, 10);
+  const auto whole_connection = 5 * data(1, kInitialWindow / 5);
+
+  const struct {
+    std::string_view name;
+    bool held;
+    Bytes client;
+    Bytes server{};
+    Bytes client_later{}; ///< between the two looks
+    Bytes server_later{};
+  } cases[] = {
+      {"calls that wait for the server", false, calls},
+      {"never opened", true, initial(0) + calls},
+      {"as many as may be", false, initial(0) + call(1) + call(3)},
+      {"used up", true, initial(10) + calls, answers},
+      {"all but used up", false, initial(11) + calls, answers},
+      {"taken back", true, calls + initial(5), answers},
+      {"shut since the first look", false, calls, {}, initial(0)},
+      {"opened by settings", false, initial(0) + calls, {}, initial(1)},
+      {"one opened", false, initial(0) + calls, {}, window_update(3, 256)},
+      {"opened by the reserved bit", true, initial(0) + calls, {}, window_update(3, 1U << 31)},
+      {"one opened and used up", false, initial(0) + calls, {}, window_update(3, 9), data(3, 9)},
+      {"one cancelled", false, initial(0) + calls, {}, rst_stream(3)},
+      {"headers need no room", true, initial(0) + calls, {}, {}, headers(3)},
+      {"the connection's opened alone", true, initial(0) + calls, {}, window_update(0, 9)},
+      {"the connection's used up", true, calls, whole_connection},
+      {"and again", false, calls, whole_connection, window_update(0, 9), data(3, 9)},
+  };
+
+  for (const auto& c : cases) {
+    SCOPED_TRACE(c.name);
+    Talk talk{{.stalled_streams_max = 2}};
+    EXPECT_TRUE(passed(talk.greet().client(c.client), c.client));
+    EXPECT_TRUE(passed(talk.server(c.server), c.server));
+    EXPECT_EQ(talk.walker.look_at_windows(), std::nullopt);
+    EXPECT_TRUE(passed(talk.client(c.client_later), c.client_later));
+    EXPECT_TRUE(passed(talk.server(c.server_later), c.server_later));
+    EXPECT_EQ(talk.walker.look_at_windows() == Error::WindowsHeld, c.held);
+  }
+}
+
 TEST(Http2Walker, StopsBeforeWhatNoClientMaySay) {
   const struct {
     std::string_view name;
