@@ -36,7 +36,7 @@ LIMIT = 400  # seconds of one program
 
 
 def setUpModule():
-    global server, ways, ca
+    global server, ways, encrypted_proxies, ca
     install_packages()
     scratch = tempfile.TemporaryDirectory(prefix="sy-grpc-")
     unittest.addModuleCleanup(scratch.cleanup)
@@ -57,14 +57,23 @@ def setUpModule():
             "greeter": {"library": "greeter.so"},
         },
     ))  # fmt: skip
-    proxy = Process([BINARY, "proxy", "--json", "%s:%d" % server.address])
-    unittest.addModuleCleanup(proxy.stop)
-    proxied = json.loads(proxy.wait_for_line(r'^\{"address".*')[0])["address"]
+    client, client_key = authority.issue("client")
     ways = {
         "clear": Way("127.0.0.1:%d" % server.addresses["clear"][1], EXTERNAL),
         "tls": Way("127.0.0.1:%d" % server.addresses["tls"][1], EXTERNAL, ca),
-        "proxy": Way(proxied, INTERNAL),
+        "proxy": proxied(),
     }
+    encrypted_proxies = {
+        "tag 3, then 8": proxied("--tag-tls", "--ca", ca),
+        "consul/rpc-grpc": proxied("--tls", "--ca", ca, "--cert", client, "--key", client_key),
+    }
+
+
+def proxied(*options):
+    """The Way through a `switchyard proxy` to the server port."""
+    proxy = Process([BINARY, "proxy", "--json", *options, "%s:%d" % server.address])
+    unittest.addModuleCleanup(proxy.stop)
+    return Way(json.loads(proxy.wait_for_line(r'^\{"address".*')[0])["address"], INTERNAL)
 
 
 class Way:
@@ -115,7 +124,7 @@ def run(*command, **options):
 class Node(unittest.TestCase):
     CASES = (
         "unary", "serverStream", "clientStream", "bidirectional", "deadline", "cancellation", "metadata", "status", "large",
-        "tooLarge", "compressed",
+        "tooLarge", "compressed", "reflection",
     )  # fmt: skip
 
     def node(self, program, *arguments, **environment):
@@ -240,6 +249,22 @@ class Python(unittest.TestCase):
                 echo.say(bytes(size))
             calls = [echo.unary.future(request(b"%d" % number), timeout=STEP) for number in range(1000)]
             self.assertEqual([payload(call.result()) for call in calls], [b"%d" % number for number in range(1000)])
+
+    def test_the_server_port_under_tls(self):
+        for name, way in encrypted_proxies.items():
+            with self.subTest(name), way.echo() as echo:
+                answer, call = echo.mirror.with_call(request(b"hello"), timeout=STEP)
+                trailer = dict(call.trailing_metadata())
+                self.assertEqual((payload(answer), trailer["seen-external"], trailer["seen-tls"]), (b"hello", "no", "yes"))
+
+    @every_way
+    def test_reflection_lists_services(self, way):
+        with way.echo() as echo:
+            for version in ("v1", "v1alpha"):
+                ask = echo.channel.stream_stream(f"/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo")
+                [answer] = ask(iter([text_field(7, b"*")]), timeout=STEP)  # list_services
+                for name in (SERVICE, GREETER):
+                    self.assertIn(text_field(1, text_field(1, name.encode())), fields(answer)[6])
 
     @every_way
     def test_streams(self, way):

@@ -162,6 +162,18 @@ const cases = {
     }
   },
 
+  async reflection(client) {
+    const asIs = (bytes) => bytes;
+    for (const version of ['v1', 'v1alpha']) {
+      const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;
+      const call = client.makeBidiStreamRequest(path, asIs, asIs, soon());
+      call.end(Buffer.from([0x3a, 0])); // list_services
+      const answers = [];
+      for await (const answer of call) answers.push(answer.includes('switchyard.test.v1.Echo'));
+      assert.deepStrictEqual(answers, [true], version);
+    }
+  },
+
   async keepalive() {
     const client = connect({ 'grpc.keepalive_time_ms': 30_000, 'grpc.keepalive_permit_without_calls': 1 });
     const call = client.Chat();
