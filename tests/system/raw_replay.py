@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Connections recorded from a real Consul 1.8.7, spoken again to the running server: the same bytes, the same end.
 
-Every recording under vectors/consul-1.8.7/raw stands in exactly one of four tables. Whether a connection stays open is
+Every recording under vectors/consul-1.8.7/raw stands in exactly one of five tables. Whether a connection stays open is
 asked by using it once more, not by waiting. With CONSUL_BINARY in the environment a real Consul is asked again.
 """
 
@@ -58,7 +58,7 @@ raw-93-byte0-unknown-seq-repeated
 raw-96-noleader-Status.Ping
 """.split()
 
-# What they show is not about Status.Leader, which needs Raft: Status.Ping stands in its place, in the request and,
+# What they show is not about Status.Leader, which needs the catalog: Status.Ping stands in its place, in the request and,
 # with its empty reply, in the recorded answer. Apart from that the same bytes and the same end.
 WITH_PING = """
 raw-12-byte0-body-nil
@@ -82,21 +82,19 @@ DIFFERENT = {
     "raw-109-tls-plaintext-byte4-refused": REFUSED_UNREAD,
 }
 
-# Methods and protocols of handlers that are not there yet: today they are refused, and a test holds that. With its
-# handler a recording moves to SAME.
-NEEDS = {
-    "Raft": """
+# The same bytes and the same end from a server that has the plugin raft.
+WITH_RAFT = ["raw-67-byte1-raft-garbage"]
+
+# What the catalog answers, Status among it (tests/interop/rpc_replay.py, dialogues.py). A server without one refuses them.
+NEED_A_CATALOG = """
 raw-02-byte0-Status.Leader
 raw-03-byte0-Status.Leader-empty-map-body-empty-datacenter
 raw-04-byte0-Status.Peers
 raw-05-byte0-Status.RaftStats
 raw-06-byte0-pipelined-3-pings-then-raftstats
 raw-15-byte0-body-field-wrong-type
-raw-67-byte1-raft-garbage
 raw-94-noleader-Status.Leader
 raw-95-noleader-Status.Peers
-""",
-    "the catalog": """
 raw-07-byte0-pipelined-slow-then-fast
 raw-17-byte0-body-as-array
 raw-25-byte0-no-datacenter-KVS.Get
@@ -151,12 +149,11 @@ raw-104-acl-Catalog.Register-anonymous
 raw-105-acl-ACL.TokenList-anonymous
 raw-106-acl-KVS.Get-badtoken
 raw-107-acl-KVS.Get-master
-""",
-}
+""".split()
 
 
 def setUpModule():
-    global clear, encrypted
+    global clear, encrypted, with_raft
     scratch = tempfile.TemporaryDirectory(prefix="sy-raw-")
     unittest.addModuleCleanup(scratch.cleanup)
     authority = Authority(pathlib.Path(scratch.name) / "ca")
@@ -164,6 +161,8 @@ def setUpModule():
     tls = {"ca": authority.certificate, "certificate": certificate, "key": key, "verify_incoming": True}
     clear = unittest.enterModuleContext(serve())
     encrypted = unittest.enterModuleContext(serve(tls=tls))
+    raft = {"library": "raft.so", "config": {"node": "s1", "bootstrap": True, "data_dir": f"{scratch.name}/raft"}}
+    with_raft = unittest.enterModuleContext(serve(plugins={"raft": raft}))
 
 
 def end_of(connection):
@@ -264,7 +263,7 @@ class Replay(unittest.TestCase):
 
     def replay(self, name, change=None):
         sent, received = self.load(name, change)
-        connection = self.dial(clear)
+        connection = self.dial(with_raft if name in WITH_RAFT else clear)
         begin = wire.time.monotonic()
         wire.send(connection, sent)
         if "byte4-yamux" in name:
@@ -306,12 +305,12 @@ class Replay(unittest.TestCase):
         wire.send(connection, wire.frame(PING, SYN, 0, 0x7E57))
         self.assertEqual(session.read(), wire.Frame(PING, ACK, 0, 0x7E57, b""), "the next word after the recorded ones")
 
-    def not_yet(self, name):
-        """What is said today instead of the recorded answer: no such method, or the end without a reply."""
+    def refused(self, name):
+        """What is said without a catalog instead of the recorded answer: no such method, or the end without a reply."""
         sent, _ = self.load(name)
         connection = self.dial(clear)
         wire.send(connection, sent)
-        if sent[0] in (wire.RAFT, wire.SNAPSHOT):
+        if sent[0] == wire.SNAPSHOT:
             self.assertEqual(end_of(connection)[0], b"", "no plugin speaks it")
             return
         said = b""
@@ -373,24 +372,23 @@ class Replay(unittest.TestCase):
 
 class Tables(unittest.TestCase):
     def test_every_recording_stands_in_one_table(self):
-        named = [*SAME, *WITH_PING, *DIFFERENT, *(name for names in NEEDS.values() for name in names.split())]
+        named = [*SAME, *WITH_PING, *DIFFERENT, *WITH_RAFT, *NEED_A_CATALOG]
         self.assertEqual(sorted(named), sorted(RECORDINGS))
         self.assertEqual(len(named), 109)
 
 
 def add_tests():
-    """One test a recording, by its name; those of handlers to come hold what is said without them."""
+    """One test a recording, by its name."""
 
     def add(name, test):
         setattr(Replay, "test_" + name.replace("-", "_").replace(".", "_"), test)
 
-    for name in SAME:
+    for name in SAME + WITH_RAFT:
         add(name, lambda self, name=name: self.replay(name))
     for name in WITH_PING:
         add(name, lambda self, name=name: self.replay(name, with_ping))
-    for what, names in NEEDS.items():
-        for name in names.split():
-            add(name, unittest.skipIf(consul.BINARY, f"needs {what}")(lambda self, name=name: self.not_yet(name)))
+    for name in NEED_A_CATALOG:
+        add(name, unittest.skipIf(consul.BINARY, "it has a catalog")(lambda self, name=name: self.refused(name)))
 
 
 add_tests()

@@ -235,7 +235,7 @@ class WithMaterial(Configuration):
         self.assertTrue(asks_for_certificate(self.clear(), client_context(ours, alpn=("consul/rpc-multi",))))
         for identity, version in self.each("none", "expired", "not yet valid", "wrong CA"):
             with self.subTest(client=identity, version=version.name):
-                self.assert_refused(None, identity, ("consul/rpc-multi",), version, inner=b"")
+                self.assert_refused(None, identity, ("consul/rpc-single",), version, inner=b"")
 
     def test_native_tls_without_a_known_name_is_closed(self):
         for names in ((), ("h2",), ("consul/rpc-gossip",), ("consul/rpc-multiple",), ("consul/rpc-singl",)):
@@ -281,7 +281,8 @@ class Verifying(WithMaterial, unittest.TestCase):
     def test_every_clear_byte_but_03_and_07_is_closed(self):
         for tag in (RPC, RAFT, YAMUX, SNAPSHOT, *UNROUTED):
             with self.subTest(tag=tag):
-                self.assert_closed(self.clear(), bytes([tag]) + wire.request())
+                answerable = wire.frame(wire.PING, wire.SYN, 0, 1) if tag == YAMUX else wire.request()
+                self.assert_closed(self.clear(), bytes([tag]) + answerable)
 
     def test_03_without_a_good_certificate_is_refused(self):
         for identity, version in self.each("none", "expired", "not yet valid", "wrong CA"):
