@@ -3,6 +3,7 @@ built, checked, served and swapped, and removing keeps what the server has writt
 Debian 12 (DEBIAN_MIRROR names another than debootstrap's own)."""
 
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -17,7 +18,7 @@ import wire
 
 LIMIT = 1800  # seconds for what downloads
 TOML = "/etc/switchyard/plugins.toml"
-PING = b"\x00\x82\xa3Seq\x01\xadServiceMethod\xabStatus.Ping\x80"
+CLIENT = server.BINARY.parent / "interop_catalog"  # in Go; it fails by itself when a value is not what it set
 
 
 def run(*command, expected=0, **options):
@@ -63,6 +64,16 @@ def tearDownModule():
     shutil.rmtree(scratch, ignore_errors=True)
 
 
+def running_inside():
+    """Names of the processes whose root it is."""
+    names = []
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if (process / "root").samefile(root):
+                names.append((process / "comm").read_text().strip())
+    return names
+
+
 def install(*packages):
     inside("apt-get install --yes --quiet --no-install-recommends " + " ".join(packages))
 
@@ -96,15 +107,16 @@ class Packages(unittest.TestCase):
 
     def test_2_installing_starts_nothing(self):
         install("/packages/switchyard_*.deb")
-        inside("! ps -e 2>/dev/null | grep -q switchyard; test ! -e /etc/systemd/system/multi-user.target.wants/switchyard.service")
+        self.assertEqual(running_inside(), [])
+        inside("test ! -e /etc/systemd/system/multi-user.target.wants/switchyard.service")
         inside("test ! -e /var/lib/switchyard; getent passwd switchyard")
 
     def test_3_the_server_answers(self):
         inside(f"sed -i '0,/127.0.0.1:8300/s//127.0.0.1:0/' {TOML} && switchyard check --config {TOML}")
         with serving() as listeners:
-            with wire.dial(listeners["server"]) as connection:
-                wire.send(connection, PING)
-                self.assertIn(b"Status.Ping", wire.read_exactly(connection, 39))
+            self.assertIn("switchyard", running_inside())
+            seen = json.loads(run(CLIENT, "-addr", "%s:%d" % listeners["server"], "-method", "mix", "-d", "1s"))
+            self.assertGreater(seen["ops"], 0)
             self.assertIn("netrpc", inside(f"switchyard plugin list --config {TOML}"))
 
     def test_4_a_plugin_is_made_with_the_other_package_alone(self):
