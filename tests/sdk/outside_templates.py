@@ -45,6 +45,12 @@ def run(folder, *command):
     return done.stdout
 
 
+def serving(plugin, isolation="none"):
+    plugin.chmod(0o644)  # as umask 022 makes it
+    listener = {"name": "hello", "address": "127.0.0.1:0", "protocol": "hello"}
+    return server.Server(plugins={"hello": {"library": str(plugin), "isolation": isolation}}, listeners=[listener])
+
+
 def ask(connection, name):
     wire.send(connection, name + b"\n")
     return wire.read_exactly(connection, len(b"hello, ") + len(name) + 1)
@@ -52,7 +58,7 @@ def ask(connection, name):
 
 class Templates(unittest.TestCase):
     def begun(self, language):
-        folder = pathlib.Path(scratch.name) / language
+        folder = pathlib.Path(scratch.name) / self.id()
         run(scratch.name, "switchyard-plugin", "new", "com.example.hello", "--lang", language, "--dir", str(folder))
         return folder
 
@@ -67,9 +73,7 @@ class Templates(unittest.TestCase):
             self.served(folder / way["plugin"], isolation)
 
     def served(self, plugin, isolation):
-        plugin.chmod(0o644)  # as umask 022 makes it
-        listener = {"name": "hello", "address": "127.0.0.1:0", "protocol": "hello"}
-        with server.Server(plugins={"hello": {"library": str(plugin), "isolation": isolation}}, listeners=[listener]) as running:
+        with serving(plugin, isolation) as running:
             old = wire.dial(running.address)
             self.assertEqual(ask(old, b"ann"), b"hello, ann\n")
             server.command("plugin", "swap", "hello", "--socket", running.socket)
@@ -88,6 +92,27 @@ class Templates(unittest.TestCase):
 
     def test_rust(self):
         self.through_its_life("rust")
+
+    def rust_that_greets_after(self, statements):
+        folder = self.begun("rust")
+        source, answer = folder / "src/greeting.rs", '[b"hello, ", line]'
+        source.write_text(source.read_text().replace(answer, statements + answer))
+        run(folder, *CARGO["build"][0])
+        return folder / CARGO["plugin"]
+
+    def test_a_panic_ends_its_connection_alone(self):
+        plugin = self.rust_that_greets_after('assert!(!line.starts_with(b"eve"));')
+        with serving(plugin) as running, wire.dial(running.address) as other, wire.dial(running.address) as fatal:
+            wire.send(fatal, b"eve\n")
+            self.assertEqual(wire.read_to_end(fatal), b"")
+            running.wait_for_line("a panic ended a connection")
+            self.assertEqual(ask(other, b"ann"), b"hello, ann\n")
+
+    def test_what_rusts_runtime_retains_is_no_failure(self):
+        plugin = self.rust_that_greets_after("drop(std::thread::current());")
+        plugin.chmod(0o644)
+        report = run(scratch.name, "switchyard-plugin", "check", "--quick", str(plugin))
+        self.assertIn("Rust's standard library has made a thread-local", " ".join(report.split()))
 
 
 if __name__ == "__main__":
