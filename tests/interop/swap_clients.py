@@ -27,7 +27,7 @@ from server import PLUGINS, SOAK, Server, command  # noqa: E402
 PROTO = ROOT / "tests/peer/grpc_echo/echo.proto"
 IN_FLIGHT = 16
 STREAM_MS = 500
-SWAPS = 1000 if SOAK else 50
+SWAPS = 2000 if SOAK else 50  # half of them of each
 QUIET = 10 if SOAK else 3  # seconds of calls before the first swap
 SETTLED = 10  # swaps after which nothing grows any more
 # Threads that gRPC keeps for the process and not for a plugin; it starts and ends them as it likes.

@@ -41,13 +41,13 @@ def findings(report):
 
 
 class GoodPlugins(unittest.TestCase):
-    def passes(self, file, *options):
-        code, report = check(file, "--quick", *options)
+    def passes(self, file, *options, quick=True):
+        code, report = check(file, *(["--quick"] if quick else []), *options)
         self.assertEqual((code, findings(report)), (0, {}))
         self.assertEqual([case["verdict"] for case in report["cases"]], ["passed"] * len(report["cases"]))
 
     def test_echo(self):
-        self.passes(server.PLUGINS / "echo.so")
+        self.passes(server.PLUGINS / "echo.so", quick=not server.SOAK)
 
     def test_echo_with_a_configuration(self):
         self.passes(server.PLUGINS / "echo.so", "--config", '{"greeting":"hello"}')
