@@ -47,11 +47,12 @@ void MultiConnection::begin_drain() {
 }
 
 // hashicorp/yamux answers a ping before what another thread of its client was about to send: a
-// stream, or the request in it, may still come.
+// stream, or the request in it, may still come. And Consul's agents leave a session only when a
+// call in it tells them to.
 void MultiConnection::on_farewell_heard() {
   if (draining_ || ending()) return;
   drain_streams();
-  loop().deadlines.arm_after(farewell_, Conversation::kLate);
+  loop().deadlines.arm_after(farewell_, loop().config.drain_linger);
 }
 
 void MultiConnection::farewell_over(void* self) {

@@ -7,12 +7,14 @@ from cases import Case
 from stage import command, until
 
 WATCHES = 20
+SILENCE = 1.2  # seconds: more than a session lingers by default
 
 
 class Swaps(Case):
     def setUp(self):
         if self.stage.reference:
             self.skipTest("Consul has no plugins")
+        self.agent.restart()  # it may have sessions with servers that another case has killed
         self.root, self.over = self.unique("swaps"), False
         self.wrong, self.written, self.seen = [], 0, [0] * WATCHES
 
@@ -35,8 +37,9 @@ class Swaps(Case):
                     self.wrong.append(f"write: {answer.status} {answer.text}")
             time.sleep(0.02)  # between changes, so that watches wait
 
-    def goes_on(self):
-        """Until every watch has seen what is written from now on."""
+    def goes_on(self, seconds=0):
+        """For so long, then until every watch has seen what is written from then on."""
+        time.sleep(seconds)
         reached = self.written + 1
         until(lambda: min(self.seen) >= reached, lambda: f"all watches to see {reached}: {self.seen}")
 
@@ -49,10 +52,13 @@ class Swaps(Case):
             thread.start()
         try:
             self.goes_on()
-            for plugin in ("netrpc", "catalog", "netrpc"):
+            for _ in self.stage.servers.servers:  # at an error the agent turns to the next one, and keeps its session
+                self.agent.put("/v1/session/create", {"NodeChecks": ["nope"]})
+                self.goes_on()
+            for plugin, seconds in (("netrpc", SILENCE), ("catalog", 0), ("netrpc", 0)):
                 for server in self.stage.servers.servers:
                     command("plugin", "swap", plugin, "--socket", server.socket)
-                    self.goes_on()
+                    self.goes_on(seconds)
         finally:
             self.over = True
             for thread in threads[-1:]:
