@@ -1,5 +1,6 @@
 """One or three servers with a catalog on a disk, ours or Consul's, and what is measured of them."""
 
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -9,6 +10,7 @@ import tempfile
 import time
 
 import stage  # first: it says where the others are
+from backups import ask
 from process import Process
 from server import Server
 from speaker import Speaker, pack
@@ -48,7 +50,10 @@ def every_handler(directory):
     with tempfile.TemporaryDirectory(prefix="sy-idle-", dir=directory) as data:
         [port] = stage.free_ports(stage.IP, 1)
         founder = {"node": "s1", "address": f"{stage.IP}:{port}"}
-        plugins = stage.Ours.plugins(founder, [founder], pathlib.Path(data)) | {"grpc": {"library": "grpc.so"}}
+        plugins = stage.Ours.plugins(founder, [founder], pathlib.Path(data)) | {
+            "grpc": {"library": "grpc.so"},
+            "peering": {"library": "peering.so", "config": {"addresses": [f"{stage.IP}:8502"], "tls": False}},
+        }
         listeners = [
             {"name": "server", "address": founder["address"]},
             {"name": "grpc", "address": f"{stage.IP}:0", "protocol": "grpc.external"},
@@ -101,6 +106,31 @@ def million_keys(program, servers):
     figures["kill -9 until the first answer, s"] = time.monotonic() - begin
     figures["resident after the restart, MiB"] = servers.leader.memory() / 1024
     return figures
+
+
+def writers_beside_snapshots(program, servers, seconds):
+    """16 writers of new keys to a state of a million: by themselves, then while one archive after the other is saved."""
+    load(program, servers, "--fill", KEYS)
+
+    def write(prefix):
+        words = ("--method", "KVS.Apply", "--no-seed", "--prefix", prefix, "--keys", KEYS, "--streams", 16)
+        return load(program, servers, *words, "--d", f"{seconds}s", "--warmup", "0s")
+
+    alone, saves = write("alone/"), []
+    with concurrent.futures.ThreadPoolExecutor(1) as beside:
+        writers = beside.submit(write, "beside/")
+        while not writers.done():
+            begin = time.monotonic()
+            answer, _ = ask("%s:%d" % servers.address)
+            if answer["Error"]:
+                sys.exit(f"bench: no archive: {answer['Error'].decode()}")
+            saves.append(time.monotonic() - begin)
+    return {
+        "saved in, s": saves[0],
+        "writers' p99 meanwhile, ms": writers.result()["p99_us"] / 1000,
+        "their rate meanwhile, calls/s": writers.result()["ops_per_s"],
+        "their p99 before, ms": alone["p99_us"] / 1000,
+    }
 
 
 def answers(address):
