@@ -176,7 +176,7 @@ class Agent(Api):
         try:
             self.process.wait_for_line(r"agent: started state syncer|Consul agent running")
             until(lambda: self.get("/v1/agent/self").status == 200, "the agent answers")
-            until(lambda: self.get("/v1/status/leader").text not in ('""', ""), "the agent finds a leader")
+            until(lambda: self.get("/v1/status/leader").json, "the agent finds a leader")
         except BaseException:
             print(f"--- log of the agent\n{self.process.log}")
             self.end()
