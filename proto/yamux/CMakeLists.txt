@@ -1,1 +1,1 @@
-switchyard_protocol(yamux SOURCES error.cpp header.cpp output.cpp session.cpp)
+switchyard_protocol(yamux SOURCES error.cpp header.cpp output.cpp resting.cpp session.cpp)

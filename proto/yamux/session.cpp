@@ -280,6 +280,33 @@ void Session::say_farewell() {
   put(FrameType::Ping, bits(Flag::Syn), 0, *farewell_);
 }
 
+std::optional<std::vector<RestingStream>> Session::at_rest() const {
+  if (header_filled_ > 0 || payload_left_ > 0 || output_.size() > 0) return std::nullopt;
+  std::vector<RestingStream> resting;
+  for (const auto& stream : streams_) {
+    const auto consumed = stream.finished || stream.receive_window + stream.grantable == kWindow;
+    const auto accepted = stream.opened_by_peer && stream.acknowledged;
+    if (!consumed || !accepted || stream.peer_finished || stream.wants_to_write)
+      return std::nullopt;
+    resting.push_back({stream.id, stream.send_window, stream.receive_window, stream.finished});
+  }
+  return resting;
+}
+
+void Session::go_on_with(std::span<const RestingStream> streams) {
+  BOOST_ASSERT(streams_.empty());
+  for (const auto& stream : streams) {
+    streams_.push_back(
+        {.id = stream.id,
+         .send_window = stream.send_window,
+         .receive_window = stream.receive_window,
+         .grantable = kWindow - stream.receive_window,
+         .opened_by_peer = true,
+         .acknowledged = true,
+         .finished = stream.finished});
+  }
+}
+
 boost::system::result<void> Session::advance(std::chrono::nanoseconds now) {
   if (now < deadline_) return {};
   if (std::exchange(heard_, false)) {

@@ -3,6 +3,7 @@
 #include <proto/yamux/events.hpp>
 #include <proto/yamux/limits.hpp>
 #include <proto/yamux/output.hpp>
+#include <proto/yamux/resting.hpp>
 
 #include <optional>
 
@@ -71,6 +72,13 @@ public:
   /// a ping behind the GoAway, whose answer is on_farewell_heard(). One that opens streams in one
   /// thread and answers pings in another (hashicorp/yamux) may have sent the answer first.
   void say_farewell();
+
+  /// Its streams, if another session could go on with them now: between two frames, without output,
+  /// each opened by the peer and accepted, everything consumed and nothing left to be written.
+  [[nodiscard]] std::optional<std::vector<RestingStream>> at_rest() const;
+
+  /// Goes on where another one was at_rest(); before anything else is called.
+  void go_on_with(std::span<const RestingStream> streams);
 
   /// Does what is due at `now`: pings, or fails with Error::KeepAliveTimeout and the session is
   /// over.
