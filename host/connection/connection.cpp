@@ -317,7 +317,7 @@ void Connection::close(CloseReason reason) {
 }
 
 Connection::Holdings Connection::go_elsewhere() {
-  BOOST_ASSERT(!closed_ && tls_ == nullptr && read_done_ == nullptr && write_ == nullptr);
+  BOOST_ASSERT(!closed_ && tls_ == nullptr && !busy());
   closed_ = true;
   // A close alone would leave it in the reactor's epoll set: the duplicate keeps it alive.
   ::close(descriptor_.release());
@@ -366,7 +366,7 @@ void Connection::describe(sy_connection_info& info) const {
 
 sy_status Connection::detach(sy_descriptor& descriptor) {
   if (is_secured()) return SY_UNSUPPORTED;
-  if (read_done_ != nullptr || write_ != nullptr) return SY_BUSY;
+  if (busy()) return SY_BUSY;
   if (!owner_.hangups().add(id_, descriptor_.native_handle(), slot_, place_)) return SY_LIMIT;
   closed_ = true;
   descriptor.descriptor = descriptor_.release();

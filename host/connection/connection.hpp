@@ -103,6 +103,18 @@ public:
   /// What routed it (a name of the plugin's manifest) and the plugin it goes to.
   void route_to(PluginPlace place, std::string_view protocol, std::int32_t tag);
 
+  /// It goes to another generation, whose manifest has the name `protocol`. The place it had.
+  [[nodiscard]] PluginPlace change_place(PluginPlace place, std::string_view protocol) noexcept {
+    protocol_ = protocol;
+    return std::exchange(place_, std::move(place));
+  }
+
+  /// Empty for one that was dialled or adopted.
+  [[nodiscard]] std::string_view protocol() const noexcept { return protocol_; }
+
+  /// An operation is in flight.
+  [[nodiscard]] bool busy() const noexcept { return read_done_ != nullptr || write_ != nullptr; }
+
   /// Says that the plugin did not take it after all.
   void leave_plugin() noexcept { place_.reset(); }
 

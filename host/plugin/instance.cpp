@@ -180,6 +180,7 @@ struct Instance::State {
     }
     services = std::make_unique<InstanceServices>(
         around.services, around.loops, config.name, required_ids(verified->manifest));
+    services->manifest_id = verified->manifest.id;
     plugin.emplace(call, code->api(), isolated == nullptr ? nullptr : isolated->handle());
     interfaces.emplace(call, *plugin, *services);
     return {};

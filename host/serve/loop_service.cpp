@@ -1,6 +1,7 @@
 #include <host/crash/boundary.hpp>
 #include <host/serve/dial_service.hpp>
 #include <host/serve/loop_service.hpp>
+#include <host/serve/succession_service.hpp>
 #include <host/services/instance_services.hpp>
 
 #include <boost/asio/post.hpp>
@@ -151,7 +152,14 @@ sy_loops make_loop_service(std::uint32_t count) noexcept {
 }
 
 LoopServices loop_services(const sy_loops& service, Loops& loops) noexcept {
-  return {&service, &kDialService, &loops, &cancel_dials, &close_connections, &begin_turns};
+  return {
+      &service,
+      &kDialService,
+      &loops,
+      &cancel_dials,
+      &close_connections,
+      &begin_turns,
+      &kSuccessionService};
 }
 
 } // namespace switchyard::host

@@ -348,6 +348,7 @@ Server::End Server::shut_down_now() {
     for (const auto& acceptor : loop.acceptors)
       acceptor->drain_and_close();
     loop.openings.expire_all();
+    loop.dispatch = std::make_shared<const Dispatch>(); // what it led to is about to go
   });
   plugins_->stop();
   const auto retained = [](const auto& plugin) { return plugin->retained() != 0; };

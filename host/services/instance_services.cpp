@@ -32,6 +32,7 @@ const void* service(const sy_host* host, const char* id) noexcept {
   const std::string_view wanted{id};
   if (wanted == SY_LOOPS) return loops.loops;
   if (wanted == SY_DIAL) return loops.dial;
+  if (wanted == SY_SUCCESSION) return loops.succession;
   if (wanted == SY_THREADS) return &threads_table();
   if (wanted == SY_METRICS) return &metrics_table();
   if (wanted == SY_INTERFACES) return &interfaces_table();

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,13 @@ enum class ServicePhase : std::uint8_t {
   Init,    ///< metrics, handles and registrations can be made
   Running, ///< metrics are frozen
   Stopped, ///< nothing new begins: post, timer, dial, spawn and add say SY_CANCELLED
+};
+
+/// What an instance has said in sy_succession.join.
+struct Lineage {
+  std::uint32_t format;
+  sy_inherit inherit;
+  void* context;
 };
 
 /// Everything the host keeps for one plugin instance, and the sy_host it was given. The counters
@@ -86,6 +94,8 @@ struct InstanceServices {
   const std::string plugin; ///< name in plugins.toml
   const std::vector<std::string> required;
   sy_host host{};
+  std::string manifest_id; ///< as the next one, constant after init
+  std::optional<Lineage> lineage;
 
   std::atomic<ServicePhase> phase{ServicePhase::Init};
   std::atomic<bool> draining{false};

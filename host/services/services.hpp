@@ -2,6 +2,7 @@
 
 #include <switchyard/dial.h>
 #include <switchyard/loops.h>
+#include <switchyard/succession.h>
 
 #include <host/services/interfaces.hpp>
 #include <host/services/journal.hpp>
@@ -50,6 +51,8 @@ struct LoopServices {
 
   /// Counts a turn of each loop in `owner.turns`, and ends it on that loop. Any thread.
   void (*begin_turns)(InstanceServices& owner) = nullptr;
+
+  const sy_succession* succession = nullptr;
 };
 
 } // namespace switchyard::host

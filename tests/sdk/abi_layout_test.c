@@ -18,6 +18,7 @@
 #include <switchyard/raft/consensus.h>
 #include <switchyard/raft/restore.h>
 #include <switchyard/status.h>
+#include <switchyard/succession.h>
 #include <switchyard/threads.h>
 #include <switchyard/tls.h>
 
@@ -443,6 +444,13 @@ FROZEN(sy_tls, install, 8);
 FROZEN(sy_tls, replace, 16);
 FROZEN(sy_tls, remove, 24);
 SIZE(sy_tls, 32);
+
+FROZEN(sy_succession, struct_size, 0);
+FROZEN(sy_succession, reserved, 4);
+FROZEN(sy_succession, join, 8);
+FROZEN(sy_succession, has_heir, 16);
+FROZEN(sy_succession, pass_on, 24);
+SIZE(sy_succession, 32);
 
 FROZEN(sy_catalog_reader, struct_size, 0);
 FROZEN(sy_catalog_reader, reserved, 4);

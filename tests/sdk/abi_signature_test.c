@@ -18,6 +18,7 @@
 #include <switchyard/raft/consensus.h>
 #include <switchyard/raft/restore.h>
 #include <switchyard/status.h>
+#include <switchyard/succession.h>
 #include <switchyard/threads.h>
 #include <switchyard/tls.h>
 
@@ -209,6 +210,10 @@ PINNED(
 PINNED(
     FIELD(sy_tls, replace), sy_status (*)(sy_tls_certificate*, const sy_tls_identity*, sy_error*));
 PINNED(FIELD(sy_tls, remove), void (*)(sy_tls_certificate*));
+PINNED(CALLBACK(sy_inherit), sy_status (*)(void*, uint32_t, sy_connection*, sy_bytes));
+PINNED(FIELD(sy_succession, join), sy_status (*)(const sy_host*, uint32_t, sy_inherit, void*));
+PINNED(FIELD(sy_succession, has_heir), uint32_t (*)(const sy_host*, sy_connection*));
+PINNED(FIELD(sy_succession, pass_on), sy_status (*)(const sy_host*, sy_connection*, sy_bytes));
 PINNED(CALLBACK(sy_catalog_visit), uint32_t (*)(void*, sy_bytes, sy_bytes, uint64_t));
 PINNED(
     FIELD(sy_catalog_reader, get),

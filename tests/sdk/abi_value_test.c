@@ -17,6 +17,7 @@
 #include <switchyard/plugin.h>
 #include <switchyard/raft/consensus.h>
 #include <switchyard/status.h>
+#include <switchyard/succession.h>
 #include <switchyard/threads.h>
 #include <switchyard/tls.h>
 #include <switchyard/version.h>
@@ -127,6 +128,7 @@ ID_IS(SY_PLUGIN_SYMBOL, "switchyard_plugin_v0");
 ID_IS(SY_NOTE_SECTION, ".note.switchyard");
 ID_IS(SY_NOTE_NAME, "switchyard");
 ID_IS(SY_THREADS, "switchyard.host.threads/1");
+ID_IS(SY_SUCCESSION, "switchyard.host.succession/1");
 ID_IS(SY_TLS, "switchyard.host.tls/1");
 IS(SY_TLS_CLIENTS_ANY, 0);
 IS(SY_TLS_CLIENTS_VERIFIED, 1);
