@@ -17,7 +17,6 @@ Config parse_config(std::string_view json) {
   table.read("request_timeout", config.request_timeout);
   table.read("write_timeout", config.write_timeout);
   table.read("keepalive_interval", config.keepalive_interval);
-  table.read("drain_linger", config.drain_linger);
   if (const auto problem = table.finish()) throw Failure{SY_INVALID, *problem};
   return config;
 }

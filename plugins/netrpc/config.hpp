@@ -26,10 +26,6 @@ struct Config {
   /// Silence after which a yamux peer is pinged.
   std::chrono::nanoseconds keepalive_interval = std::chrono::seconds{30};
 
-  /// How long a session stays in a drain for a peer that has heard of its end and does not close
-  /// it.
-  std::chrono::nanoseconds drain_linger = std::chrono::seconds{1};
-
   /// The same as limits of a yamux session.
   [[nodiscard]] yamux::Limits yamux_limits() const;
 };

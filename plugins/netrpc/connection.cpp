@@ -32,12 +32,19 @@ Connection::Connection(Loop& loop, sy_connection* connection)
 
 Connection::~Connection() {
   loop_.deadlines.disarm(overdue_);
-  connection_->api->close(connection_, end_.value_or(SY_CLOSE_INTERNAL));
+  if (connection_ != nullptr)
+    connection_->api->close(connection_, end_.value_or(SY_CLOSE_INTERNAL));
   loop_.count.publish();
   loop_.remove(*this);
 }
 
+void Connection::start(std::span<const std::byte> read_ahead) {
+  if (!read_ahead.empty()) receive(read_ahead);
+  end_turn();
+}
+
 void Connection::drain() {
+  has_heir_ = loop_.succession.has_heir(connection_);
   if (!ending()) begin_drain();
   end_turn();
 }
@@ -65,6 +72,7 @@ void Connection::end_turn() {
   turn_deferred_ = loop_.defers_end_of_turn(*this);
   if (turn_deferred_) return;
   if (!end_) flush();
+  if (has_heir_ && !ending()) pass_on();
   if (!end_ && finish_) say_goodbye();
   if (!end_) wait_to_read();
   if (end_) {
@@ -116,6 +124,23 @@ void Connection::written(void* self, sy_status status, std::size_t) {
   connection.end_turn();
 }
 
+void Connection::pass_on() {
+  if (peer_ended_) return stay();
+  if (queued() > 0) return;
+  const auto state = at_rest();
+  if (!state) return;
+  if (waiting_to_read_) return connection_->api->cancel(connection_); // which makes another turn
+  if (loop_.succession.pass_on(connection_, *state) != SY_OK) return stay();
+  connection_ = nullptr;
+  end(SY_CLOSE_DRAINED);
+}
+
+void Connection::stay() {
+  has_heir_ = false;
+  drain_without_heir();
+  flush();
+}
+
 // Closing at once could destroy what the peer has not read yet, if it has sent something meanwhile.
 void Connection::say_goodbye() {
   if (queued() > 0) return;
@@ -150,7 +175,7 @@ void Connection::readable(void* self, sy_status status, std::size_t) {
   connection.waiting_to_read_ = false;
   if (status == SY_OK) {
     connection.read();
-  } else {
+  } else if (status != SY_CANCELLED) {
     connection.lose(status);
   }
   connection.end_turn();

@@ -30,10 +30,12 @@ public:
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  /// Begins to read. The connection may be gone afterwards.
-  void start() { end_turn(); }
+  /// Begins to read, behind what another generation has `read_ahead`. The connection may be gone
+  /// afterwards.
+  void start(std::span<const std::byte> read_ahead = {});
 
-  /// Ends when the work in progress is done. The connection may be gone afterwards.
+  /// Ends when the work in progress is done, or goes to the next generation then. The connection
+  /// may be gone afterwards.
   void drain();
 
   /// Ends now: the connection is gone afterwards.
@@ -59,8 +61,14 @@ protected:
   /// The peer will send no more.
   virtual void receive_end() = 0;
 
-  /// Finishes what is in progress and then calls finish().
+  /// Finishes what is in progress and then calls finish(); or, if it has_heir(), comes to rest.
   virtual void begin_drain() = 0;
+
+  /// What an heir would go on from; nullopt while something is in progress.
+  [[nodiscard]] virtual std::optional<std::vector<std::byte>> at_rest() { return std::nullopt; }
+
+  /// It has no heir after all: the drain is to end in finish().
+  virtual void drain_without_heir() {}
 
   /// Bytes that are to go out; valid until the next call of one of these three.
   [[nodiscard]] virtual std::span<const std::byte> output() const = 0;
@@ -84,6 +92,9 @@ protected:
 
   [[nodiscard]] bool ending() const noexcept { return end_.has_value() || finish_.has_value(); }
 
+  /// It drains, and goes to the next generation as soon as it is at_rest().
+  [[nodiscard]] bool has_heir() const noexcept { return has_heir_; }
+
   /// Bytes put out and not taken by the peer.
   [[nodiscard]] std::size_t queued() const { return writing_.size() + output().size(); }
 
@@ -103,17 +114,20 @@ private:
   void wait_to_read();
   void flush();
   void write();
+  void pass_on();
+  void stay();
   void say_goodbye();
   void lose(sy_status status) noexcept;
 
   Loop& loop_;
-  sy_connection* connection_;
+  sy_connection* connection_; ///< null once it is passed on
   std::string remote_;
   bool tls_ = false;
   std::vector<std::byte> writing_; ///< belongs to the host until written()
   Deadline overdue_;               ///< of writing_, or of the peer's goodbye
   bool waiting_to_read_ = false;
   bool turn_deferred_ = false;
+  bool has_heir_ = false;
   bool peer_ended_ = false;
   bool said_goodbye_ = false;
   std::optional<sy_close_reason> finish_;

@@ -72,10 +72,7 @@ void Conversation::receive_end() {
 
 void Conversation::go_on() {
   if (busy()) return;
-  if (incoming_ && !closing_) {
-    const auto bytes = std::span<const std::byte>{incoming_->bytes}.subspan(incoming_->begin);
-    drop_served(serve(bytes));
-  }
+  if (incoming_ && !closing_) drop_served(serve(unserved()));
   if (closing_) {
     if (incoming_) {
       const auto& in = *incoming_;
@@ -101,6 +98,11 @@ void Conversation::drain(Reuse reuse) {
 void Conversation::end_when_idle() {
   ends_idle_ = true;
   if (!held_up() && !incoming_) closing_ = true;
+}
+
+std::span<const std::byte> Conversation::unserved() const noexcept {
+  if (!incoming_) return {};
+  return std::span{incoming_->bytes}.subspan(incoming_->begin);
 }
 
 bool Conversation::may_begin() const {
@@ -294,8 +296,7 @@ void Conversation::wait_for_more() {
 /// The peer has ended within a request. One cut in its body is answered as Go answers it.
 void Conversation::close_cut() {
   closing_ = true;
-  const auto header =
-      decode_request_header(std::span<const std::byte>{incoming_->bytes}.subspan(incoming_->begin));
+  const auto header = decode_request_header(unserved());
   if (header && *header) {
     ++loop_.count.requests;
     fail((*header)->seq, (*header)->method, kBodyCut);

@@ -37,6 +37,14 @@ public:
   enum class Reuse : std::uint8_t { No, Possible };
   void drain(Reuse reuse);
 
+  /// Tells a call in progress that its answer is wanted soon.
+  void hurry() {
+    if (busy()) call_->cancel();
+  }
+
+  /// What has come of requests that are not begun.
+  [[nodiscard]] std::span<const std::byte> unserved() const noexcept;
+
   /// After drain(): over as soon as nothing is in progress.
   void end_when_idle();
 

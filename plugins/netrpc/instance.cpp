@@ -18,6 +18,9 @@ constexpr std::chrono::seconds kAnswersLimit{5};
 // A day: what is longer is a mistake, and could overflow.
 constexpr std::uint64_t kTimeoutMax = 86'400'000'000'000;
 
+// Of what Connection::at_rest() gives: another number when that changes.
+constexpr std::uint32_t kConnectionFormat = 1;
+
 void throw_unless_taken(sy_status status) {
   if (status == SY_EXISTS) throw Failure{status, "another endpoint has this name"};
   if (status != SY_OK)
@@ -34,6 +37,7 @@ Instance::Share::Share(Instance& instance, const sy_dial* dial, std::uint32_t in
           instance.config_,
           instance.endpoints_,
           instance.metrics_,
+instance.succession_,
           instance},
       clients{instance.host_.get(), dial, loop} {}
 
@@ -53,6 +57,7 @@ Instance::Instance(Host host, std::string_view config)
       loops_api_{host_.require<sy_loops>()},
       config_{parse_config(config)},
       metrics_{host_},
+      succession_{host_, kConnectionFormat, *this},
       busy_loops_{loops_api_.count} {
   const auto* dial = host_.find<sy_dial>();
   for (std::uint32_t index = 0; index < loops_api_.count; ++index) {
@@ -69,6 +74,11 @@ void Instance::check_config(std::string_view config) {
 }
 
 sy_status Instance::serve(std::uint32_t protocol, switchyard::Connection& offered) {
+  return inherit(protocol, offered, {}); // nothing has happened in it yet
+}
+
+sy_status Instance::inherit(
+    std::uint32_t protocol, switchyard::Connection& offered, std::span<const std::byte> state) {
   const auto index = loops_api_.current(host_.get());
   BOOST_ASSERT(index < shares_.size());
   auto& loop = shares_[index]->loop;
@@ -77,13 +87,16 @@ sy_status Instance::serve(std::uint32_t protocol, switchyard::Connection& offere
   // Each deletes itself when its connection ends.
   switch (protocol) {
   case SY_PROTOCOL_NETRPC_SINGLE:
-    (new SingleConnection{loop, offered.release(), Audience::Authenticated})->start();
+    (new SingleConnection{loop, offered.release(), Audience::Authenticated})->start(state);
     return SY_OK;
-  case SY_PROTOCOL_NETRPC_MULTI:
-    (new MultiConnection{loop, offered.release()})->start();
+  case SY_PROTOCOL_NETRPC_MULTI: {
+    const auto streams = yamux::decode_resting(state);
+    if (!streams) return SY_INVALID;
+    (new MultiConnection{loop, offered.release(), *streams})->start();
     return SY_OK;
+  }
   case SY_PROTOCOL_NETRPC_INSECURE:
-    (new SingleConnection{loop, offered.release(), Audience::Insecure})->start();
+    (new SingleConnection{loop, offered.release(), Audience::Insecure})->start(state);
     return SY_OK;
   default: return SY_UNSUPPORTED;
   }

@@ -33,6 +33,8 @@ public:
 
   static void check_config(std::string_view config);
   [[nodiscard]] sy_status serve(std::uint32_t protocol, switchyard::Connection& offered);
+  [[nodiscard]] sy_status inherit(
+      std::uint32_t protocol, switchyard::Connection& offered, std::span<const std::byte> state);
   void drain(std::chrono::nanoseconds deadline, DrainDone done);
   void abort_all();
 
@@ -88,6 +90,7 @@ private:
   const sy_loops& loops_api_;
   const Config config_;
   const Metrics metrics_;
+  const Succession succession_;
   std::vector<std::unique_ptr<Share>> shares_; ///< by the host's numbers of loops
 
   std::mutex mutex_;

@@ -13,11 +13,13 @@ Loop::Loop(
     const Config& configuration,
     const EndpointTable& table,
     const Metrics& metrics,
+    Succession joined,
     Owner& owner)
     : host{made_for},
       config{configuration},
       yamux_limits{configuration.yamux_limits()},
       endpoints{table},
+      succession{joined},
       deadlines{made_for, loops},
       count{metrics},
       loops_{loops},

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <switchyard/host.hpp>
+#include <switchyard/succession.hpp>
 
 #include <plugins/netrpc/call.hpp>
 #include <plugins/netrpc/config.hpp>
@@ -37,6 +38,7 @@ public:
       const Config& config,
       const EndpointTable& endpoints,
       const Metrics& metrics,
+      Succession succession,
       Owner& owner);
   ~Loop();
   Loop(const Loop&) = delete;
@@ -94,6 +96,7 @@ public:
   const Config& config;
   const yamux::Limits yamux_limits;
   const EndpointTable& endpoints;
+  const Succession succession;
   Deadlines deadlines;
   Count count;
 

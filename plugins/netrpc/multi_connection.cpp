@@ -21,10 +21,16 @@ constexpr std::chrono::seconds kFarewellLimit{2};
 
 } // namespace
 
-MultiConnection::MultiConnection(Loop& loop, sy_connection* connection)
+MultiConnection::MultiConnection(
+    Loop& loop, sy_connection* connection, std::span<const yamux::RestingStream> open)
     : YamuxConnection{loop, connection, yamux::Role::Server},
       farewell_{&MultiConnection::farewell_over, this} {
   ++loop.count.sessions;
+  session().go_on_with(open);
+  for (const auto& resting : open) {
+    auto& stream = streams_.emplace_back(Stream{.id = resting.id});
+    if (!resting.finished) begin_conversation(stream);
+  }
 }
 
 MultiConnection::~MultiConnection() {
@@ -46,13 +52,29 @@ void MultiConnection::begin_drain() {
   loop().deadlines.arm_after(farewell_, kFarewellLimit);
 }
 
+// Consul's agents keep streams for minutes, whatever a GoAway has said, and a call fails that finds
+// one ended.
+std::optional<std::vector<std::byte>> MultiConnection::at_rest() {
+  const auto works = [](const Stream& stream) {
+    const auto& conversation = stream.conversation;
+    return conversation && (conversation->held_up() || !conversation->unserved().empty());
+  };
+  if (std::ranges::any_of(streams_, works)) return std::nullopt;
+  const auto resting = session().at_rest();
+  if (!resting) return std::nullopt;
+  return yamux::encode_resting(*resting);
+}
+
+void MultiConnection::drain_without_heir() {
+  if (!farewell_.armed()) end_farewell();
+}
+
 // hashicorp/yamux answers a ping before what another thread of its client was about to send: a
-// stream, or the request in it, may still come. And Consul's agents leave a session only when a
-// call in it tells them to.
+// stream, or the request in it, may still come.
 void MultiConnection::on_farewell_heard() {
   if (draining_ || ending()) return;
   drain_streams();
-  loop().deadlines.arm_after(farewell_, loop().config.drain_linger);
+  loop().deadlines.arm_after(farewell_, Conversation::kLate);
 }
 
 void MultiConnection::farewell_over(void* self) {
@@ -69,6 +91,7 @@ void MultiConnection::drain_streams() {
 
 void MultiConnection::end_farewell() {
   if (!draining_) drain_streams();
+  if (has_heir()) return;
   left_ = true;
   for_each_conversation([](Conversation& conversation) { conversation.end_when_idle(); });
   finish_if_drained();
@@ -98,12 +121,7 @@ void MultiConnection::for_each_conversation(void (*act)(Conversation&)) {
 
 void MultiConnection::on_open(std::uint32_t id) {
   const auto place = std::ranges::lower_bound(streams_, id, {}, &Stream::id);
-  auto conversation = std::make_unique<Conversation>(loop(), *this, id, Audience::Authenticated);
-  if (draining_)
-    conversation->drain(left_ ? Conversation::Reuse::No : Conversation::Reuse::Possible);
-  streams_.insert(place, {.id = id, .conversation = std::move(conversation)});
-  ++conversations_;
-  ++loop().count.streams;
+  begin_conversation(*streams_.insert(place, {.id = id}));
   session().accept(id);
 }
 
@@ -213,6 +231,15 @@ void MultiConnection::forget(std::uint32_t id) {
   if (stream == streams_.end()) return;
   end_conversation(*stream);
   streams_.erase(stream);
+}
+
+void MultiConnection::begin_conversation(Stream& stream) {
+  stream.conversation =
+      std::make_unique<Conversation>(loop(), *this, stream.id, Audience::Authenticated);
+  if (draining_)
+    stream.conversation->drain(left_ ? Conversation::Reuse::No : Conversation::Reuse::Possible);
+  ++conversations_;
+  ++loop().count.streams;
 }
 
 void MultiConnection::end_conversation(Stream& stream) {

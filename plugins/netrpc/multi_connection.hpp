@@ -9,7 +9,9 @@ namespace switchyard::netrpc {
 /// itself.
 class MultiConnection final : public YamuxConnection, public StreamOwner {
 public:
-  MultiConnection(Loop& loop, sy_connection* connection);
+  /// `open`: the streams that another generation has left in it.
+  MultiConnection(
+      Loop& loop, sy_connection* connection, std::span<const yamux::RestingStream> open);
 
 private:
   /// A stream of the session; one whose conversation is over waits for the peer to finish it too.
@@ -24,6 +26,8 @@ private:
   // Connection
   void receive_end() override;
   void begin_drain() override;
+  [[nodiscard]] std::optional<std::vector<std::byte>> at_rest() override;
+  void drain_without_heir() override;
   void make_progress() override;
   [[nodiscard]] bool takes_input() const override;
 
@@ -66,6 +70,7 @@ private:
   void close_if_over(std::uint32_t id);
   void go_on_with_held_back();
   void forget(std::uint32_t id);
+  void begin_conversation(Stream& stream);
   void end_conversation(Stream& stream);
   void finish_if_drained();
   void drain_streams();

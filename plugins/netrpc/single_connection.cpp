@@ -35,8 +35,20 @@ void SingleConnection::receive_end() {
   finish_if_over();
 }
 
+// Nothing in this protocol tells a client to leave: only an heir keeps its next call from failing.
 void SingleConnection::begin_drain() {
+  has_heir() ? conversation_.hurry() : drain_without_heir();
+}
+
+std::optional<std::vector<std::byte>> SingleConnection::at_rest() {
+  if (conversation_.held_up()) return std::nullopt;
+  const auto bytes = conversation_.unserved();
+  return std::vector<std::byte>{bytes.begin(), bytes.end()};
+}
+
+void SingleConnection::drain_without_heir() {
   conversation_.drain(Conversation::Reuse::No);
+  conversation_.go_on(); // with what was left to an heir
   finish_if_over();
   if (!ending()) loop().deadlines.arm_after(late_, Conversation::kLate);
 }
@@ -67,7 +79,7 @@ void SingleConnection::make_progress() {
 }
 
 bool SingleConnection::takes_input() const {
-  return !conversation_.held_up() || held_input_ < kReadAheadMax;
+  return (!conversation_.held_up() && !has_heir()) || held_input_ < kReadAheadMax;
 }
 
 std::size_t SingleConnection::write(std::uint32_t, std::span<const std::byte> bytes) {
@@ -79,7 +91,7 @@ std::size_t SingleConnection::write(std::uint32_t, std::span<const std::byte> by
 
 // One answer that does not fit holds up the next request by itself: they are one stream.
 bool SingleConnection::may_begin() {
-  return !ending();
+  return !ending() && !has_heir();
 }
 
 void SingleConnection::hold(std::ptrdiff_t input, std::ptrdiff_t) {

@@ -18,6 +18,8 @@ private:
   void receive(std::span<const std::byte> bytes) override;
   void receive_end() override;
   void begin_drain() override;
+  [[nodiscard]] std::optional<std::vector<std::byte>> at_rest() override;
+  void drain_without_heir() override;
 
   [[nodiscard]] std::span<const std::byte> output() const override { return output_; }
 

@@ -261,10 +261,9 @@ class Ours(Servers):
             self.servers, self.join, self.parts = [], [], []
             for founder in founders:
                 directory = pathlib.Path(starting.enter_context(tempfile.TemporaryDirectory(prefix="sy-raft-")))
-                plugins = self.plugins(founder, founders, directory)
-                plugins["netrpc"]["config"] = {"drain_linger": "20s"}  # for the silent sessions of swaps.py
                 self.servers.append(starting.enter_context(Server(
-                    listeners=[{"name": "server", "address": founder["address"]}], plugins=plugins, swap={"window": "0s"},
+                    listeners=[{"name": "server", "address": founder["address"]}], plugins=self.plugins(founder, founders, directory),
+                    swap={"window": "0s"},
                 )))  # fmt: skip
             for server, founder, lan in zip(self.servers, founders, free_ports(IP, count)):
                 command = [

@@ -7,7 +7,6 @@ from cases import Case
 from stage import command, until
 
 WATCHES = 20
-SILENCE = 1.2  # seconds: more than a session lingers by default
 
 
 class Swaps(Case):
@@ -37,11 +36,16 @@ class Swaps(Case):
                     self.wrong.append(f"write: {answer.status} {answer.text}")
             time.sleep(0.02)  # between changes, so that watches wait
 
-    def goes_on(self, seconds=0):
-        """For so long, then until every watch has seen what is written from then on."""
-        time.sleep(seconds)
+    def goes_on(self):
+        """Until every watch has seen what is written from now on."""
         reached = self.written + 1
         until(lambda: min(self.seen) >= reached, lambda: f"all watches to see {reached}: {self.seen}")
+
+    def visit_every_server(self):
+        """At an error the agent turns to the next one, and keeps its session, which is silent from then on."""
+        for _ in self.stage.servers.servers:
+            self.assertIn("Missing check", self.agent.put("/v1/session/create", {"NodeChecks": ["nope"]}).text)
+            self.goes_on()
 
     def test_none_fails(self):
         for number in range(WATCHES):
@@ -52,13 +56,13 @@ class Swaps(Case):
             thread.start()
         try:
             self.goes_on()
-            for _ in self.stage.servers.servers:  # at an error the agent turns to the next one, and keeps its session
-                self.agent.put("/v1/session/create", {"NodeChecks": ["nope"]})
-                self.goes_on()
-            for plugin, seconds in (("netrpc", SILENCE), ("catalog", 0), ("netrpc", 0)):
+            self.visit_every_server()
+            for plugin in ("netrpc", "catalog", "netrpc"):
                 for server in self.stage.servers.servers:
                     command("plugin", "swap", plugin, "--socket", server.socket)
-                    self.goes_on(seconds)
+                    until(lambda: all(len(each["generations"]) == 1 for each in server.status()["plugins"]), "the old one has left")
+                    self.goes_on()
+                self.visit_every_server()
         finally:
             self.over = True
             for thread in threads[-1:]:

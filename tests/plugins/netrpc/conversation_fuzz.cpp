@@ -102,7 +102,7 @@ struct Server final : Loop::Owner {
   EndpointTable endpoints{*journal.table()};
   const sy_loops& loops = *static_cast<const sy_loops*>(host.get()->service(host.get(), SY_LOOPS));
   Metrics metrics{Host{host.get()}};
-  Loop loop{host.get(), loops, 0, config, endpoints, metrics, *this};
+  Loop loop{host.get(), loops, 0, config, endpoints, metrics, {}, *this};
 };
 
 } // namespace
