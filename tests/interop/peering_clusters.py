@@ -118,7 +118,7 @@ class Cluster:
             for member in self.members:
                 with contextlib.suppress(OSError, AssertionError, wire.Closed):
                     error, answer = member.speaker.call(method, pack(body))
-                    if error != "No cluster leader" and not error.startswith("rpc error"):  # who led has died
+                    if error != "No cluster leader" and not error.startswith(("rpc error", "leadership lost")):  # who led has died
                         return error, answer
             return None
         return until(answered, method)

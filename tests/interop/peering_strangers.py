@@ -257,6 +257,7 @@ class Followers(Peered):
         here.ask("PeeringList")
         leader = until(here.leader, "somebody leads")
         follower = next(each for each in here.members if each is not leader)
+        until(lambda: follower.speaker.call("Status.Leader", b"\x80")[1] == leader.at.encode(), "it knows who leads")
         stranger = Stranger(self, "dial", follower.external).say(open={"PeerID": NOBODY})
         self.assertEqual(self.leader_told(stranger), leader.at)
 
@@ -344,7 +345,7 @@ class Dials(Peered):
         self.stranger.say(terminated={})
         self.stranger.hears("ended")
         until(lambda: self.here.state("there") == TERMINATED, "the peering has ended")
-        self.assertEqual(self.here.imported("there"), {})
+        until(lambda: self.here.imported("there") == {}, "what came from there is gone")
         log = self.here.members[0].server.log
         self.assertNotIn("establishment-secret", log)
 

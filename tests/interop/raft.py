@@ -127,15 +127,15 @@ class Raft(ClusterTest):
                 self.leave_behind(cluster, behind, leader)
                 term = leader.state()["term"]
                 behind.road.pace = padding / (PASSES * HEARTBEAT / 1000)
+                began = time.monotonic()
                 cluster.start(behind)
-                self.watch(behind, int(leader.state()["applied"]))
+                self.watch(behind, int(leader.state()["applied"]), began)
                 self.check(cluster)
                 self.assertEqual((leader.state()["role"], leader.state()["term"]), ("Leader", term), "nobody began an election")
 
-    def watch(self, node, index):
+    def watch(self, node, index, began):
         """Until it has applied that: once it knows a leader it does so all the time, for it hears of that one."""
         heard, requests, silence, known = None, 0, 0.0, False
-        began = time.monotonic()
         while int((state := node.state())["applied"]) < index:
             now = time.monotonic()
             self.assertLess(now - began, LIMIT, state)
@@ -162,7 +162,8 @@ class Raft(ClusterTest):
                 cluster.nodes.remove(still)
                 try:
                     self.write(cluster, 200)
-                    until(lambda road=still.road: road.words == PIPELINE, f"{PIPELINE} requests sent ahead")
+                    # What crossed the pause has a place and is not counted, or the other way round.
+                    until(lambda road=still.road: abs(road.words - PIPELINE) <= 3, f"{PIPELINE} requests sent ahead")
                 finally:
                     resume(still)
                 cluster.nodes.append(still)

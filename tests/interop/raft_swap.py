@@ -57,9 +57,13 @@ class Swap(unittest.TestCase):
         for node in cluster.nodes:
             node.hang_up()
         count, _ = cluster.settle()
-        logs = [node.log() for node in cluster.nodes]
-        for node, log in zip(cluster.nodes, logs):
-            self.assertEqual(log, logs[0])
+
+        def alike():  # the barrier of settle() needs a majority only
+            logs = [node.log() for node in cluster.nodes]
+            return all(log == logs[0] for log in logs) and logs
+
+        logs = until(alike, "the same log everywhere")
+        for node in cluster.nodes:
             for key, value in load.written.items():
                 self.assertEqual(node.ask(f"get {key}"), value, f"{key} on {node.name}")
         commands = [bytes.fromhex(found[1]) for entry in logs[0].values() if (found := re.search(r"type=0 data=(\S*)", entry))]

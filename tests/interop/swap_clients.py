@@ -5,6 +5,7 @@
 well. How late calls were is printed, beside what they took before the first swap; it is not judged here.
 """
 
+import contextlib
 import json
 import os
 import pathlib
@@ -122,8 +123,11 @@ class SwapUnderForeignClients(unittest.TestCase):
         return self.threads(), self.server.memory(), self.server.descriptors()
 
     def threads(self):
-        tasks = pathlib.Path(f"/proc/{self.server.pid}/task").iterdir()
-        return sorted(name for name in (task.joinpath("comm").read_text().strip() for task in tasks) if not name.startswith(GRPC_THREADS))
+        names = []
+        for task in pathlib.Path(f"/proc/{self.server.pid}/task").iterdir():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended meanwhile
+                names.append(task.joinpath("comm").read_text().strip())
+        return sorted(name for name in names if not name.startswith(GRPC_THREADS))
 
     def test_no_call_fails(self):
         self.start_clients()

@@ -1,11 +1,13 @@
 """A real Consul as the server under test: it proves the tests, and is what the benchmarks compare with.
 
-Its ports cannot be 0, so the system is asked for free ones. Time limits and TLS are set as ours are.
+Its ports cannot be 0, so free ones are looked for. Time limits and TLS are set as ours are.
 """
 
+import contextlib
 import json
 import os
 import pathlib
+import random
 import socket
 import tempfile
 
@@ -13,17 +15,24 @@ from process import Process
 
 BINARY = os.environ.get("CONSUL_BINARY")
 
+# Below those that the system gives away (ip_local_port_range): nobody gets one by chance before its server has bound it, or
+# while that is down.
+PORTS = range(10_000, 32_000)
+
 
 def free_ports(ip, count):
-    held = []
-    for _ in range(count):
-        listener = socket.socket()
-        listener.bind((ip, 0))
-        held.append(listener)
-    ports = [listener.getsockname()[1] for listener in held]
-    for listener in held:
-        listener.close()
-    return ports
+    ports = []
+    for port in random.SystemRandom().sample(PORTS, 100 + count):
+        with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as claim:
+            claim.bind(f"\0switchyard-test-port-{port}")
+            for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
+                with socket.socket(type=kind) as trial:
+                    trial.bind((ip, port))
+            claim.detach()  # keeps other tests from this port until the process ends
+            ports.append(port)
+        if len(ports) == count:
+            return ports
+    raise AssertionError(f"no {count} ports are free at {ip}")
 
 
 class Consul(Process):

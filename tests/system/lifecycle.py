@@ -347,6 +347,7 @@ class Counts(unittest.TestCase):
                 with contextlib.closing(wire.dial(server.address)) as connection:
                     wire.send(connection, b"\xff")
                     wire.seconds_until_closed(connection)
+            settles(lambda: self.closed(server) == {"unknown_protocol": bad})  # the last is counted once it is closed
             self.assertEqual(self.closed(server), {"unknown_protocol": bad})
             self.assertLess(len(server.lines), bad / 4)
 

@@ -5,6 +5,7 @@ import signal
 import unittest
 
 from server import SANITIZED, command
+from process import settles
 from versions import VersionCase
 
 
@@ -47,7 +48,7 @@ class Swapped(VersionCase):
         self.ask("reload", "--keep")
         self.assertEqual(self.plugin()["sha256"], after)
         process.signal(signal.SIGHUP)
-        process.wait_for_line("reloaded .*nothing else has changed", since=len(process.lines) - 1)
+        self.assertTrue(settles(lambda: process.log.count("nothing else has changed") == 2))
         self.assertEqual(self.plugin()["sha256"], after, "nobody can be asked")
         self.ask("reload", "--discard")
         self.assertEqual(self.plugin()["sha256"], before)
@@ -94,8 +95,9 @@ class Swapped(VersionCase):
         self.assertNotEqual(self.plugin()["sha256"], before)
         self.ask("plugin", "rollback", "swapped")
         self.assertEqual(self.plugin()["sha256"], before)
+        seen = len(process.lines)
         process.signal(signal.SIGHUP)
-        process.wait_for_line("reloaded .*nothing else has changed", since=len(process.lines) - 1)
+        process.wait_for_line("reloaded .*nothing else has changed", since=seen)
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
         process = self.start()

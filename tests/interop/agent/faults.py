@@ -107,7 +107,8 @@ class Faults(Case):
         for fault in rounds[0][0]:
             seconds = [sorted(one[number][fault] for one in rounds) for number in range(len(stages))]
             print(f"{fault}: no write for {'; with Consul for '.join(' '.join(f'{s:.2f}' for s in of) for of in seconds)} s", flush=True)
-            self.assertLess(statistics.median(seconds[0]), statistics.median(seconds[-1]) + SLACK)
+            for theirs in seconds[1:]:
+                self.assertLess(statistics.median(seconds[0]), statistics.median(theirs) + SLACK)
 
     def play(self, stage):
         """Every fault once under clients: {fault: seconds without a write}"""
@@ -155,7 +156,8 @@ class Faults(Case):
                 self.assert_done(one.answer(), True)
         seconds = sorted(one.seconds for one in waiting)
         print(f"20 writes waited for {seconds[0]:.2f} to {seconds[-1]:.2f} s", flush=True)
-        self.assertLess(seconds[-1] - seconds[0], 0.25, "they go on when there is a leader, not when they happen to look")
+        ends = sorted(one.ended for one in waiting)
+        self.assertLess(ends[-1] - ends[0], 0.25, "they go on when there is a leader, not when they happen to look")
         self.cluster.have(f"{root}/", {str(number): "x" for number in range(20)})
 
     def test_a_blocking_query_outlives_the_leader(self):

@@ -89,7 +89,7 @@ class Sessions(Case):
         self.assert_refused(self.agent.put(f"/v1/kv/{self.unique('lock')}", "x", acquire=NOBODY), 500, f'invalid session "{NOBODY}"')
 
     def test_release_and_lock_delay_after_the_end(self):
-        key, session, other = self.unique("lock"), self.create(LockDelay="1s"), self.create()
+        key, session, other = self.unique("lock"), self.create(LockDelay="3s"), self.create()
         self.assertTrue(self.acquire(key, session))
         before = self.entry(key)["ModifyIndex"]
         self.destroy(session)

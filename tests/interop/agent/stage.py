@@ -122,7 +122,7 @@ class Waiting:
     """A call in a thread of its own. `answer()` waits for it, `seconds` is how long it took."""
 
     def __init__(self, call):
-        self.got = self.error = self.seconds = None
+        self.got = self.error = self.seconds = self.ended = None
         self.thread = threading.Thread(target=self._run, args=(call,), daemon=True)
         self.thread.start()
 
@@ -132,7 +132,8 @@ class Waiting:
             self.got = call()
         except BaseException as error:
             self.error = error
-        self.seconds = time.monotonic() - begin
+        self.ended = time.monotonic()
+        self.seconds = self.ended - begin
 
     def waits(self, seconds=0.5):
         """True if it is still not answered after so many seconds."""
