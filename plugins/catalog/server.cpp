@@ -26,7 +26,7 @@ constexpr std::chrono::seconds kAnswersLimit{5};
 // swap.pause is not used up by them.
 constexpr std::chrono::milliseconds kAnsweredInHandOver{300};
 
-// How often calls that wait for another version look for it.
+// How often calls that wait for another version, or for a leader to catch up, are looked after.
 constexpr std::chrono::milliseconds kLookInterval{10};
 
 // How long those who read may take to be done with a state that is closed.
@@ -43,7 +43,7 @@ bool elsewhere(sy_status status) {
          status == SY_RAFT_NOT_NOW || status == SY_REVOKED || status == SY_AGAIN;
 }
 
-// A session that could not be ended, and timers that could not be begun, are tried again so late.
+// A session that could not be ended is tried again so late.
 constexpr std::chrono::nanoseconds kAgain = std::chrono::seconds{1};
 
 // How often the leader looks for sessions without a timer.
@@ -231,14 +231,17 @@ void Server::led(const sy_raft_leadership& leadership) {
 
 /// Does what depends on the state, once everything that was committed before has been applied here.
 void Server::begin_to_lead() {
-  const auto done = [this, token = outstanding_.begin()](const RaftOutcome& outcome) {
+  const auto term = leadership_.leader().term;
+  const auto done = [this, term, token = outstanding_.begin()](const RaftOutcome& outcome) {
     if (outcome.status != SY_OK) {
-      workers_.at(Workers::Clock::now() + kAgain, [this] {
+      workers_.at(Workers::Clock::now() + kLookInterval, [this] {
         if (leadership_.leader().here && machine()) begin_to_lead();
       });
       return;
     }
+    leadership_.caught_up(term);
     workers_.post([this] {
+      router_.resume();
       const auto machine = this->machine();
       if (!machine) return;
       const auto state = machine->snapshot();

@@ -2,12 +2,18 @@
 """Keys and values for a client in Go with Debian's net-rpc-msgpackrpc and yamux, which checks every value that it reads."""
 
 import json
+import pathlib
 import subprocess
+import sys
 import unittest
 
 from catalog_nodes import CLIENT, LIMIT, SOAK, Clustered  # first: it says where the others are
 from raft_nodes import until
 from server import command
+
+sys.path.insert(0, str(pathlib.Path(__file__).with_name("dialogues")))
+
+from speaker import Speaker, pack  # noqa: E402
 
 SWAPS = 10 if SOAK else 3
 CALLERS = 8
@@ -52,6 +58,17 @@ class Catalog(Clustered):
             member.kill()
             member.start()
             until(lambda: member.serves("KVS.Get", "-no-seed", "-keys", "500"), "every key")
+
+    def test_the_first_read_after_a_kill_has_the_last_write(self):
+        """It is held while the server elects itself, and thousands of commands are to be applied again then."""
+        (member,) = self.cluster(1)
+        self.works(member.client("KVS.Apply", "-keys", "5000", "-streams", "64", seconds=0.1))
+        write = {"Op": "set", "DirEnt": {"Key": "last", "Value": b"there"}}
+        self.assertEqual(Speaker(member.server.address).call("KVS.Apply", pack(write))[0], "")
+        member.kill()
+        member.start()
+        error, answer = Speaker(member.server.address).call("KVS.Get", pack({"Key": "last"}))
+        self.assertEqual((error, [entry["Value"] for entry in answer["Entries"] or []]), ("", [b"there"]))
 
     def test_a_follower_asks_its_leader(self):
         members = self.cluster(3)

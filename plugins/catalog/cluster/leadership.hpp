@@ -3,7 +3,9 @@
 #include <switchyard/bytes.hpp>
 #include <switchyard/raft/consensus.h>
 
+#include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -18,11 +20,13 @@ public:
   struct Leader {
     bool here = false;
     std::string address; ///< empty: nobody is known to lead
+    std::uint64_t term = 0;
   };
 
   void told(const sy_raft_leadership& leadership) {
     const std::lock_guard lock{mutex_};
     leader_.here = leadership.role == SY_RAFT_LEADER;
+    leader_.term = leadership.term;
     leader_.address = view(leadership.address);
     if (!leader_.address.empty()) {
       ever_ = true;
@@ -30,6 +34,18 @@ public:
     } else if (!lost_) {
       lost_ = Clock::now();
     }
+  }
+
+  /// All that was committed before this server began to lead in `term` is in its state.
+  void caught_up(std::uint64_t term) {
+    const std::lock_guard lock{mutex_};
+    caught_up_ = std::max(caught_up_, term);
+  }
+
+  /// This server leads, and its state has every write that was acknowledged.
+  [[nodiscard]] bool ready() const {
+    const std::lock_guard lock{mutex_};
+    return leader_.here && caught_up_ == leader_.term;
   }
 
   [[nodiscard]] Leader leader() const {
@@ -52,6 +68,7 @@ public:
 private:
   mutable std::mutex mutex_;
   Leader leader_;
+  std::uint64_t caught_up_ = 0;
   bool ever_ = false;
   std::optional<Clock::time_point> lost_;
 };

@@ -48,7 +48,7 @@ Router::Router(
 void Router::route(CallPointer call, Terms terms, Here here) {
   if (!terms.datacenter.empty() && terms.datacenter != datacenter_) return call->fail(kNoPath);
   if (terms.read && terms.stale && leadership_.ever()) return here(std::move(call));
-  if (leadership_.leader().here) return here(std::move(call));
+  if (leadership_.ready()) return here(std::move(call));
   const auto leader = other_leader();
   if (leader.empty()) return again(std::move(call), std::move(terms), std::move(here));
   forward(std::move(call), std::move(terms), std::move(here), leader);
