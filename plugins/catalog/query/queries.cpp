@@ -43,6 +43,7 @@ void Queries::begin(
   query->above = options.min_query_index;
   query->evaluate = std::move(evaluate);
   if (query->above != 0) {
+    const std::lock_guard armed{query->mutex}; // its time may be over at once
     query->replacements = watches_.replacements();
     query->alarm =
         workers_.at(Workers::Clock::now() + limit_of(options), [this, query] { run(query, true); });
