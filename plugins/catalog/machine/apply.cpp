@@ -35,6 +35,11 @@
 namespace switchyard::catalog {
 namespace {
 
+// Only transactions have larger results.
+constexpr std::size_t kSmallResult = 64U << 10;
+constexpr std::string_view kResultsDropped =
+    "the transaction has been applied, but too many large results are under way to tell how";
+
 /// What the commands of one type work with.
 struct Context {
   Changes& transaction;
@@ -327,19 +332,24 @@ std::string apply(
 std::vector<std::string> apply_all(
     Changes& transaction,
     std::span<const sy_raft_entry> entries,
-    const sessions::Delayed& delayed) {
+    const sessions::Delayed& delayed,
+    std::size_t results_bytes) {
   std::vector<std::string> results;
   std::optional<Parts> parts; // few batches have any
-  for (const auto& entry : entries) {
-    if (entry.extensions.size == 0) {
-      results.push_back(apply(transaction, entry.index, view(entry.data), delayed));
-      continue;
-    }
+  const auto apply_entry = [&](const sy_raft_entry& entry) {
+    if (entry.extensions.size == 0)
+      return apply(transaction, entry.index, view(entry.data), delayed);
     if (!parts) parts.emplace(transaction);
     const auto command = parts->join(entry);
-    results.push_back(
-        command ? apply(transaction, entry.index, std::as_bytes(std::span{*command}), delayed)
-                : std::string{});
+    if (!command) return std::string{};
+    return apply(transaction, entry.index, std::as_bytes(std::span{*command}), delayed);
+  };
+  std::size_t bytes = 0;
+  for (const auto& entry : entries) {
+    auto result = apply_entry(entry);
+    const auto dropped = bytes > results_bytes && result.size() > kSmallResult;
+    results.push_back(dropped ? Result::refusal(kResultsDropped) : std::move(result));
+    bytes += results.back().size();
   }
   if (parts) parts->keep();
   return results;

@@ -23,8 +23,12 @@ namespace switchyard::catalog {
 
 /// Applies the entries of the log in their order; those that have a part of a command each are one
 /// once the last is there. Returns a result for each, an empty one for a part before the last.
-/// Throws as apply does.
+/// Once results take `results_bytes`, further large ones are refusals: a short command can have a
+/// long result, and nobody waits for those of a log that is applied again. Throws as apply does.
 [[nodiscard]] std::vector<std::string> apply_all(
-    Changes& transaction, std::span<const sy_raft_entry> entries, const sessions::Delayed& delayed);
+    Changes& transaction,
+    std::span<const sy_raft_entry> entries,
+    const sessions::Delayed& delayed,
+    std::size_t results_bytes = 256U << 20);
 
 } // namespace switchyard::catalog

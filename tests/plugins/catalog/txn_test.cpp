@@ -223,5 +223,25 @@ TEST_F(Txn, IsACommandOfTheLog) {
   EXPECT_EQ(response->errors->at(0).op_index, 1);
 }
 
+TEST_F(Txn, OfManyTheResultsAreBoundedTogether) {
+  auto large = kv("set", "large");
+  large.kv->dir_ent.value = std::string(100'000, 'x');
+  apply({large});
+  std::vector<std::vector<std::byte>> commands;
+  std::vector<sy_raft_entry> entries;
+  for (const auto* read : {"large", "large", "large", "2"}) {
+    consul::TxnRequest request;
+    request.ops = {kv("set", std::to_string(++index)), kv("get", read)};
+    const auto& bytes = commands.emplace_back(command(CommandType::Txn, request));
+    entries.push_back({index, 1, {bytes.data(), bytes.size()}, {}});
+  }
+  auto transaction = store->begin();
+  std::vector<bool> refused;
+  for (const auto& result : apply_all(transaction, entries, kUndelayed, 150'000))
+    refused.push_back(Result{result}.refused());
+  EXPECT_EQ(refused, (std::vector{false, false, true, false}));
+  EXPECT_TRUE(kvs::get(transaction, "4")) << "the state is the same however entries are batched";
+}
+
 } // namespace
 } // namespace switchyard::catalog
