@@ -39,7 +39,7 @@ namespace {
 using snapshot::RecordType;
 
 constexpr std::size_t kPieceBytes = 64U << 10;
-constexpr std::size_t kBatchRecords = 1000;
+constexpr std::size_t kBatchBytes = 256U << 10;
 
 /// Records are written in Consul's order of their types.
 class Writer {
@@ -199,7 +199,7 @@ private:
 
 template <consul::Structured Type>
 Type object_in(const snapshot::Record& record) {
-  auto object = consul::decode<Type>(record.object);
+  auto object = consul::decode<Type>(record.object, kStateLimits);
   if (!object) throw Failure{SY_INVALID, "a record of the snapshot does not decode"};
   return *std::move(object);
 }
@@ -247,14 +247,14 @@ void take_registration(
 }
 
 void take_coordinates(Transaction& transaction, std::span<const std::byte> object) {
-  const auto coordinates = consul::decode_coordinates(object);
+  const auto coordinates = consul::decode_coordinates(object, kStateLimits);
   if (!coordinates) throw Failure{SY_INVALID, "a coordinate of the snapshot does not decode"};
   for (const auto& coordinate : *coordinates)
     coordinates::restore(transaction, coordinate);
 }
 
 void take_config_entry(Transaction& transaction, std::span<const std::byte> object) {
-  const auto request = consul::decode_config_entry_request(object);
+  const auto request = consul::decode_config_entry_request(object, kStateLimits);
   if (!request) throw Failure{SY_INVALID, "a config entry of the snapshot does not decode"};
   config_entries::restore(transaction, {request->kind, request->entry});
 }
@@ -318,7 +318,7 @@ void read_image(
     Store& store, std::uint64_t index, const std::function<std::span<const std::byte>()>& source) {
   snapshot::StateReader reader{kStateLimits};
   auto transaction = store.begin();
-  std::size_t records = 0;
+  std::size_t bytes = 0;
   for (auto piece = source(); !piece.empty(); piece = source()) {
     reader.feed(piece);
     for (;;) {
@@ -327,7 +327,10 @@ void read_image(
         throw Failure{SY_INVALID, "the snapshot is damaged: " + record.error().message()};
       if (!*record) break;
       take(transaction, **record, *reader.last_index());
-      if (++records % kBatchRecords == 0) store.commit(transaction, 0);
+      bytes += (*record)->object.size();
+      if (bytes < kBatchBytes) continue;
+      store.commit(transaction, 0);
+      bytes = 0;
     }
   }
   if (!reader.complete()) throw Failure{SY_INVALID, "the snapshot ends too early"};
