@@ -156,6 +156,8 @@ void Machine::check(std::span<const std::byte> command) const {
 }
 
 std::function<void(Machine::Sink)> Machine::capture() {
+  flushed_ = applied();
+  store()->flush(); // raft cuts its log no further than the state is durable
   return [this, state = snapshot()](const Sink& sink) {
     write_image(*state, [&](std::span<const std::byte> piece) {
       throw_if_leaving();
