@@ -1,7 +1,7 @@
 #include <plugins/catalog/endpoints/health.hpp>
 #include <plugins/catalog/grpc/health_view.hpp>
 #include <plugins/catalog/query/imported.hpp>
-#include <plugins/catalog/state/services.hpp>
+#include <plugins/catalog/state/indexes.hpp>
 #include <proto/consul/message.hpp>
 
 #include <algorithm>
@@ -53,8 +53,9 @@ HealthView::Events HealthView::advance(const Snapshot& state, Interest& interest
   consul::IndexedCheckServiceNodes health;
   read_at(state, request_.peer_name, interest, [&](const Reader& own, Interest& of_own) {
     service_nodes(own, request_, of_own, health);
-    // An instance that takes another name leaves the index of the old one as it is.
-    of_own.prefixes.push_back(services::prefix_of_name(request_.service_name));
+    const auto renamed = std::string{kRenamedIndexPrefix} + request_.service_name;
+    health.index = std::max(health.index, get_index(own, renamed));
+    of_own.keys.push_back(index_key(renamed));
   });
   const auto index = std::max<std::uint64_t>(health.index, 1);
   const auto instances = std::move(health.nodes).value_or(std::vector<consul::CheckServiceNode>{});

@@ -34,6 +34,10 @@ inline constexpr std::string_view kCASerialIndex = "connect-ca-builtin-serial";
 /// When the last instance of some service went.
 inline constexpr std::string_view kExtinctionIndex = "service_last_extinction";
 
+/// When an instance of the service whose name follows last took another name, which leaves the
+/// index of the service as it is. Ours alone.
+inline constexpr std::string_view kRenamedIndexPrefix = "service_renamed.";
+
 /// Where that index is kept: what to watch.
 [[nodiscard]] std::string index_key(std::string_view name);
 

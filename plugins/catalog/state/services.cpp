@@ -130,6 +130,8 @@ void upsert(
   const auto before = get(transaction, node, service.id);
   if (!catalog::upsert(transaction, key_of(node, service.id), index, before, service)) return;
   if (before) forget(transaction, node, *before);
+  if (before && before->service != service.service)
+    set_index(transaction, std::string{kRenamedIndexPrefix} + before->service, index);
   note(transaction, node, service);
   set_index(transaction, kServicesIndex, index);
   touch(transaction, index, service);

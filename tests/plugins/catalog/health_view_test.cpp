@@ -97,6 +97,14 @@ TEST_F(HealthViewTest, GoesOnWhereTheSubscriberWas) {
   EXPECT_EQ(advance(old), (Told{"0 new", "3 +a", "3 +b", "3 end"}));
 }
 
+TEST_F(HealthViewTest, KnowsOfAnInstanceThatTookAnotherNameMeanwhile) {
+  put("a");
+  put("b");
+  put("a", 80, "db");
+  HealthView back{"web", "", false, 2};
+  EXPECT_EQ(advance(back), (Told{"0 new", "3 +b", "3 end"}));
+}
+
 /// Its index is that of the proxies that are left, and says nothing of one that has gone.
 TEST_F(HealthViewTest, BeginsAnewForConnect) {
   HealthView view{"web", "", true, 1};
