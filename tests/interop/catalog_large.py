@@ -11,7 +11,7 @@ from catalog_archive import put  # first: it says where the others are
 from backups import RESTORE, ask
 from catalog_nodes import Clustered
 from raft_nodes import until
-from server import SOAK
+from server import SOAK, command
 
 KEYS = 1_000_000 if SOAK else 20_000
 
@@ -58,6 +58,16 @@ class LargeState(Clustered):
         self.assertGreaterEqual(seen.get("equal", 0), KEYS, seen)
         self.assertGreater(seen["later"], 0)
         print(f"{seen['equal']} keys saved in {saving:.1f} s beside {seen['later']} writes; three servers had them after {restoring:.1f} s")
+
+    def test_is_handed_over_while_it_is_read(self):
+        (member,) = self.cluster(1)
+        until(lambda: put(member.at, "ready", b""), "a leader")
+        member.client("KVS.Apply", "-fill", str(KEYS))
+        with concurrent.futures.ThreadPoolExecutor(1) as beside:
+            reader = beside.submit(member.client, "KVS.ListKeys", "-no-seed", "-keys", str(KEYS), "-warmup", "0s", "-streams", "2")
+            for _ in range(3):
+                command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        self.assertEqual(reader.result()["errors"], 0, reader.result())
 
 
 if __name__ == "__main__":

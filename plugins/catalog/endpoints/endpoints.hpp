@@ -225,7 +225,7 @@ private:
   Queries::Evaluate
   evaluate(std::shared_ptr<const Request> shared, Reading<Request, Reply> reading) {
     return [this, shared = std::move(shared), reading](
-               const Snapshot& state,
+               const Reader& state,
                Interest& interest,
                std::uint64_t above,
                std::vector<std::byte>& out) {

@@ -1,3 +1,5 @@
+#include <switchyard/failure.hpp>
+
 #include <plugins/catalog/query/queries.hpp>
 
 #include <algorithm>
@@ -11,6 +13,31 @@ namespace {
 constexpr std::chrono::nanoseconds kDefaultLimit = std::chrono::seconds{300};
 constexpr std::chrono::nanoseconds kLongestLimit = std::chrono::seconds{600};
 constexpr std::int64_t kJitter = 16;
+
+/// Gives a long scan up once the state is closed: the next version cannot open it before.
+class WhileOpen final : public Reader {
+public:
+  WhileOpen(const Reader& reader, const Queries::State& now) : reader_{reader}, now_{now} {}
+
+  bool get(std::string_view key, std::string& record) const override {
+    return reader_.get(key, record);
+  }
+
+  void scan(std::string_view prefix, std::string_view from, const Visit& visit) const override {
+    reader_.scan(prefix, from, [&](std::string_view key, std::string_view record) {
+      if (++visited_ % kBetweenLooks == 0 && !now_())
+        throw Failure{SY_REVOKED, std::string{kNoLeader}};
+      return visit(key, record);
+    });
+  }
+
+private:
+  static constexpr std::size_t kBetweenLooks = 256;
+
+  const Reader& reader_;
+  const Queries::State& now_;
+  mutable std::size_t visited_ = 0;
+};
 
 } // namespace
 
@@ -73,13 +100,11 @@ void Queries::run(const QueryPointer& query, bool last) {
     for (;;) {
       last = last || watches_.replacements() != query->replacements; // its index may be lower then
       const auto state = state_();
-      if (!state) {
-        if (query->above == 0) hold_(query->call); // nothing could end one early that waits
-        return finish(*query);
-      }
+      if (!state) return leave(*query);
       Interest interest;
       std::vector<std::byte> body;
-      const auto index = query->evaluate(*state, interest, last ? 0 : query->above, body);
+      const auto index =
+          query->evaluate(WhileOpen{*state, state_}, interest, last ? 0 : query->above, body);
       if (last || index > query->above) {
         query->call->reply(body);
         return finish(*query);
@@ -88,9 +113,16 @@ void Queries::run(const QueryPointer& query, bool last) {
       if (query->lookout.wait(watches_, std::move(interest), state->index(), changed)) return;
     }
   } catch (const std::exception& error) {
+    if (!state_()) return leave(*query); // it was closed under the read
     query->call->fail(error.what());
   }
   finish(*query);
+}
+
+/// There is no state: the next version answers, unless it waits, for nothing could end that early.
+void Queries::leave(Query& query) {
+  if (query.above == 0) hold_(query.call);
+  finish(query);
 }
 
 void Queries::finish(Query& query) {

@@ -28,7 +28,7 @@ public:
   /// Makes the answer at one state: says what it was made of in `interest`, returns its index, and
   /// appends it to `out` if that is above `above`. Throws Refusal.
   using Evaluate = std::function<std::uint64_t(
-      const Snapshot& state, Interest& interest, std::uint64_t above, std::vector<std::byte>& out)>;
+      const Reader& state, Interest& interest, std::uint64_t above, std::vector<std::byte>& out)>;
 
   /// All outlive this.
   Queries(State state, Hold hold, Watches& watches, Workers& workers)
@@ -53,6 +53,7 @@ private:
   using QueryPointer = std::shared_ptr<Query>;
 
   void run(const QueryPointer& query, bool last);
+  void leave(Query& query);
   void finish(Query& query);
   static std::chrono::nanoseconds limit_of(const consul::QueryOptions& options);
 
