@@ -61,6 +61,8 @@ decode(std::span<const std::byte> body, const msgpack::Limits& limits = {}) {
 /// Appends `object` as Consul 1.8.7 writes it: every field that it has, always.
 template <Structured Type>
 void encode(const Type& object, std::vector<std::byte>& out) {
+  constexpr std::size_t kUsual = 512; // else it grows to that from one byte, in ten steps
+  out.reserve(kUsual);
   msgpack::Writer writer{out};
   write_structure(writer, Type::structure(), &object);
 }

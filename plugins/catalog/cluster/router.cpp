@@ -45,10 +45,18 @@ Router::Router(
       outstanding_{outstanding},
       client_{host, SY_NETRPC_CLIENT} {}
 
+bool Router::is_here(const Terms& terms) const {
+  if (!is_local(terms)) return false;
+  return (terms.read && terms.stale && leadership_.ever()) || leadership_.ready();
+}
+
+bool Router::is_local(const Terms& terms) const {
+  return terms.datacenter.empty() || terms.datacenter == datacenter_;
+}
+
 void Router::route(CallPointer call, Terms terms, Here here) {
-  if (!terms.datacenter.empty() && terms.datacenter != datacenter_) return call->fail(kNoPath);
-  if (terms.read && terms.stale && leadership_.ever()) return here(std::move(call));
-  if (leadership_.ready()) return here(std::move(call));
+  if (is_here(terms)) return here(std::move(call));
+  if (!is_local(terms)) return call->fail(kNoPath);
   const auto leader = other_leader();
   if (leader.empty()) return again(std::move(call), std::move(terms), std::move(here));
   forward(std::move(call), std::move(terms), std::move(here), leader);

@@ -45,6 +45,9 @@ public:
       Workers& workers,
       Outstanding& outstanding);
 
+  /// Whether this server answers such a call now.
+  [[nodiscard]] bool is_here(const Terms& terms) const;
+
   /// Decides now, on this thread; `here` may be called inside.
   void route(CallPointer call, Terms terms, Here here);
 
@@ -70,6 +73,7 @@ public:
 private:
   struct Forward;
 
+  [[nodiscard]] bool is_local(const Terms& terms) const;
   void forward(CallPointer call, Terms terms, Here here, const std::string& address);
   std::vector<Workers::Task> take_held();
   static void answered(void* context, sy_status status, sy_string error, sy_bytes reply);

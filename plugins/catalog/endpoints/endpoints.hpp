@@ -77,31 +77,14 @@ public:
       // Whoever leads may take it for something of its own cluster.
       if (is_of_peer(request) && server_.has_consul_servers())
         return call->fail("a server of the cluster is a Consul that does not know peers");
-      if (request.datacenter.empty()) request.datacenter = server_.config().datacenter;
       Terms terms{
           .datacenter = request.datacenter,
           .read =
               std::derived_from<Request, consul::QueryOptions>, // Consul's agents ask again, too
           .patience = server_.config().apply_timeout};
-      struct Again {
-        Server& server;
-        Write<Request> begin;
-        std::shared_ptr<const Request> request; // copied with whoever may have to ask again
-
-        void operator()(const CallPointer& at) const {
-          if (!server.machine()) return server.held_calls().take(at);
-          try {
-            auto own = *request;
-            begin(server, at, own, *this);
-          } catch (const Refusal& refusal) {
-            at->fail(refusal.what());
-          }
-        }
-      };
-      server_.router().route(
-          std::move(call),
-          std::move(terms),
-          Again{server_, begin, std::make_shared<const Request>(std::move(request))});
+      const Writing<Request> writing{server_, begin};
+      if (server_.router().is_here(terms)) return writing(call, std::move(request));
+      server_.router().route(std::move(call), std::move(terms), writing);
     });
   }
 
@@ -171,6 +154,28 @@ private:
     }
     return false;
   }
+
+  /// How a write is begun. Few have to wait or begin again: those decode their request once more,
+  /// so that none keeps a copy of it.
+  template <class Request>
+  struct Writing {
+    Server& server;
+    Write<Request> begin;
+
+    void operator()(const CallPointer& call) const {
+      (*this)(call, Body<Request>::decode(call->body()).value());
+    }
+
+    void operator()(const CallPointer& call, Request request) const {
+      if (!server.machine()) return server.held_calls().take(call);
+      if (request.datacenter.empty()) request.datacenter = server.config().datacenter;
+      try {
+        begin(server, call, request, *this);
+      } catch (const Refusal& refusal) {
+        call->fail(refusal.what());
+      }
+    }
+  };
 
   /// How a read is answered.
   template <class Request, class Reply>
