@@ -28,16 +28,16 @@ public:
     }
     approach(handlers_, static_cast<double>(handlers));
     gap_ += (std::min(gap, kGapMax * limit_) - gap_) / kTurns;
-    shared_ = shared;
+    since_shared_ = shared ? 0 : std::min(since_shared_ + 1, kTurns);
   }
 
-  /// What the last turn did goes on in another thread.
-  [[nodiscard]] bool shared() const noexcept { return shared_; }
+  /// What one of the last turns did goes on in another thread.
+  [[nodiscard]] bool shared() const noexcept { return since_shared_ < kTurns; }
 
   /// How long to poll after the last work.
   [[nodiscard]] Duration budget() const noexcept {
     const auto soon = missed_ > kMostly ? limit_ : kAsleep * limit_;
-    return !shared_ && gap_ <= soon && handlers_ < kSeveral ? limit_ : Duration::zero();
+    return !shared() && gap_ <= soon && handlers_ < kSeveral ? limit_ : Duration::zero();
   }
 
 private:
@@ -61,7 +61,7 @@ private:
   Duration gap_;
   double handlers_ = 1;
   double missed_ = 0; ///< of what was polled for, the share that came after the limit
-  bool shared_ = false;
+  int since_shared_ = kTurns;
 };
 
 } // namespace switchyard::host

@@ -51,7 +51,8 @@ TEST(SpinPolicy, DoesNotTakeTheTimeToWakeForThePeersOwn) {
 TEST(SpinPolicy, SleepsWhileAnotherThreadGoesOn) {
   const auto shared = after(100, 1, 20us, SpinPolicy{kLimit}, true);
   EXPECT_EQ(shared.budget(), 0us);
-  EXPECT_EQ(after(1, 1, 20us, shared).budget(), kLimit);
+  EXPECT_EQ(after(3, 1, 20us, shared).budget(), 0us) << "a close, and the waits that it ends";
+  EXPECT_EQ(after(8, 1, 20us, shared).budget(), kLimit);
 }
 
 TEST(SpinPolicy, GetsOverALongRestSoon) {
