@@ -4,6 +4,7 @@
 #include <plugins/grpc/refusal.hpp>
 #include <plugins/grpc/server.hpp>
 
+#include <absl/synchronization/mutex.h>
 #include <boost/assert.hpp>
 #include <grpc/grpc_posix.h>
 #include <grpc/grpc_security.h>
@@ -163,6 +164,9 @@ void Server::shut_down(void* self, bool) {
 }
 
 void start_library() noexcept {
+  // Debian's Abseil is built for debugging: it notes the order of all locks, under a lock of its
+  // own.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   ::grpc_init();
 }
 
