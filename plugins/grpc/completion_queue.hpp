@@ -54,16 +54,10 @@ public:
 
   [[nodiscard]] grpc_completion_queue* get() const noexcept { return queue_; }
 
-  /// Has `completion` run on a thread of the queue, soon. Any thread.
-  void post(Completion& completion) const noexcept;
-
 private:
   void run() noexcept;
 
   grpc_completion_queue* const queue_;
-  // A call that is never begun: nothing else lets one put something of one's own into the queue.
-  grpc_channel* const nowhere_;
-  grpc_call* const idle_;
   std::vector<Thread> threads_;
 };
 

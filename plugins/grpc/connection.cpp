@@ -49,6 +49,7 @@ Connection::~Connection() {
 void Connection::start() {
   start_timer(opening_timer_, &Connection::silent, loop_.config.handshake_timeout);
   read(inward_);
+  read(outward_); // gRPC has said its SETTINGS already
   end_turn();
 }
 
@@ -260,6 +261,8 @@ void Connection::end_flow(Flow& flow) {
     finish(reason());
   } else if (finish_) {
     if (said_goodbye_) end();
+  } else if (walker_.open_streams() == 0) { // gRPC has nothing to say that anybody waits for
+    finish(reason());
   } else {
     static_cast<void>(inward_.to->api->shutdown_write(inward_.to));
     start_timer(end_timer_, &Connection::ran_out, kGoodbyeTime);

@@ -126,10 +126,7 @@ void Server::begin(Incoming incoming) {
   }
 }
 
-// On a thread of gRPC's, so that what gRPC keeps of a connection is not spread over the heaps that
-// the C library has for each thread: 2.5 KiB a connection.
 void Server::serve(int descriptor) {
-  auto connecting = std::make_unique<Connecting>(*this, descriptor);
   {
     const std::lock_guard lock{mutex_};
     if (shutting_down_) {
@@ -138,14 +135,8 @@ void Server::serve(int descriptor) {
     }
     pending_.begin();
   }
-  queue_.post(connecting.release()->posted);
-}
-
-void Server::connect(void* context, bool) {
-  const std::unique_ptr<Connecting> connecting{static_cast<Connecting*>(context)};
-  auto& server = connecting->server;
-  grpc_server_add_channel_from_fd(server.server_, connecting->descriptor, server.clear_);
-  server.pending_.end();
+  grpc_server_add_channel_from_fd(server_, descriptor, clear_);
+  pending_.end();
 }
 
 void Server::shutdown() {

@@ -50,17 +50,7 @@ private:
     Completion arrived{&Server::arrived, this};
   };
 
-  /// A socket on its way to gRPC.
-  struct Connecting {
-    Connecting(Server& owner, int socket) noexcept : server{owner}, descriptor{socket} {}
-
-    Server& server;
-    const int descriptor;
-    Completion posted{&Server::connect, this};
-  };
-
   static void arrived(void* waiting, bool ok);
-  static void connect(void* connecting, bool ok);
   static void shut_down(void* self, bool ok);
   [[nodiscard]] bool wait(Waiting& waiting);
   void begin(Incoming incoming);
