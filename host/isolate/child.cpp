@@ -68,7 +68,10 @@ public:
             config_->limits.control_timeout / 2,
             request_.plugin.trial ? &server_names_ : nullptr},
         instance_services_{
-            services_, loop_services(loop_service_, loops_), request_.plugin.name, {}} {
+            services_,
+            loop_services(loop_service_, loops_),
+            request_.plugin.name,
+            required_ids(request_.plugin.verified.manifest)} {
     for (std::uint32_t i = 0; i < config_->host.loops; ++i)
       loops_.push_back(std::make_unique<LoopStages>(i, config_, log_.component("isolated")));
   }

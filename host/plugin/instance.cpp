@@ -24,13 +24,6 @@ namespace {
 
 using enum RefusalCode;
 
-std::vector<std::string> required_ids(const Manifest& manifest) {
-  std::vector<std::string> ids;
-  for (const auto& required : manifest.requires_)
-    ids.push_back(required.interface);
-  return ids;
-}
-
 /// The host hears this much later at most that a connection has ended which it handed out as a
 /// descriptor.
 constexpr std::chrono::milliseconds kHearsayMargin{50};
@@ -375,9 +368,7 @@ OrRefusal<void> Instance::probe() {
 OrRefusal<void> Instance::rehearse() {
   auto& s = *state_;
   BOOST_ASSERT(s.state == PluginState::Probed);
-  const auto& manifest = s.verified->manifest;
   if (!s.around.isolate || s.config.isolation == Isolation::Process) return {};
-  if (!manifest.requires_.empty() || manifest.exclusive) return {};
   return s.or_end(host::rehearse(s.around, s.staged(), s.settings()));
 }
 

@@ -91,8 +91,7 @@ public:
   OrRefusal<void> probe();
 
   /// Probed → Probed: its init and start in a process that is ended again, so that what crashes
-  /// there does not crash here. Nothing for one that requires interfaces, for another process has
-  /// none of them, and for an exclusive one, which only one process may have.
+  /// there does not crash here.
   OrRefusal<void> rehearse();
 
   /// Probed → Serving: stand_by(), activate() and publish().

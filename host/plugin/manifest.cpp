@@ -334,4 +334,11 @@ boost::system::result<Manifest, ManifestFault> parse_manifest(std::string_view t
   }
 }
 
+std::vector<std::string> required_ids(const Manifest& manifest) {
+  std::vector<std::string> ids;
+  for (const auto& required : manifest.requires_)
+    ids.push_back(required.interface);
+  return ids;
+}
+
 } // namespace switchyard::host

@@ -89,6 +89,9 @@ struct Manifest {
   friend bool operator==(const Manifest&, const Manifest&) = default;
 };
 
+/// The ids of the interfaces that it requires.
+[[nodiscard]] std::vector<std::string> required_ids(const Manifest& manifest);
+
 /// No note is longer than this; in bytes.
 inline constexpr std::size_t kManifestSizeMax = 65535;
 

@@ -37,6 +37,7 @@ bool hangs(const OrRefusal<void>& call) {
 
 OrRefusal<void> rehearse(const PluginEnvironment& around, StagedPlugin plugin, std::string config) {
   const auto name = plugin.name;
+  const auto lacks_providers = !plugin.verified.manifest.requires_.empty();
   const auto trial = std::make_shared<Rehearsal>(around, name);
   plugin.trial = true;
   trial->code = around.isolate(std::move(plugin));
@@ -53,13 +54,15 @@ OrRefusal<void> rehearse(const PluginEnvironment& around, StagedPlugin plugin, s
     auto* made = of.code->handle();
     return of.code->api().init(&of.services.host, {text.data(), text.size()}, &made, error);
   });
-  if (hangs(done)) return done; // the call keeps the trial
-  if (done) {
+  const auto inited = done.has_value();
+  if (inited) {
     done = ask("a trial of start()", [](Rehearsal& of, sy_error* error) {
       return of.code->api().start(of.code->handle(), error);
     });
-    if (hangs(done)) return done;
-    // How it stops is judged when it has served.
+  }
+  if (hangs(done)) return done; // the call keeps the trial
+  const auto survived = trial->code->standing().last_end.empty();
+  if (inited) { // how it stops is judged when it has served
     static_cast<void>(ask("stop() of a trial", [](Rehearsal& of, sy_error* error) {
       const auto stopped = of.code->api().stop(of.code->handle(), error);
       of.services.phase = ServicePhase::Stopped;
@@ -67,6 +70,7 @@ OrRefusal<void> rehearse(const PluginEnvironment& around, StagedPlugin plugin, s
       return stopped;
     }));
   }
+  if (lacks_providers && survived) return {};
   return done;
 }
 

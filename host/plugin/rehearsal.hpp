@@ -7,7 +7,8 @@
 namespace switchyard::host {
 
 /// Runs init and start of `plugin` with its `config` in a process of its own, which is ended again.
-/// What crashes, hangs or fails there is refused. On the caller of the control thread.
+/// What crashes, hangs or fails there is refused; but one that requires interfaces may fail, for
+/// nobody provides them there. On the caller of the control thread.
 [[nodiscard]] OrRefusal<void>
 rehearse(const PluginEnvironment& around, StagedPlugin plugin, std::string config);
 

@@ -119,6 +119,15 @@ class Exclusive(unittest.TestCase):
                 answerers = lambda: next(each for each in server.status()["plugins"] if each["name"] == "answerer")
                 self.assertTrue(settles(lambda: len(answerers()["generations"]) == 1))
 
+    def test_its_start_is_tried_elsewhere_though_it_requires_an_interface(self):
+        plugins = {"netrpc": {"library": "netrpc.so"}, "answerer": {"library": VERSIONS / "answerer_exclusive.so"}}
+        with Server(plugins=plugins, swap={"pause": "10s"}) as server, wire.dial(server.address) as connection:
+            swap = ("plugin", "swap", "--socket", server.socket, "answerer")
+            self.assertRegex(command(*swap, VERSIONS / "answerer_crash_in_init.so", expected=1), r"a trial of init\(\) failed: ")
+            wire.call(connection, wire.request(1, "Answer.Now"), wire.response(1, "Answer.Now"), bytes([wire.RPC]))
+            command(*swap, VERSIONS / "answerer_needs_provider.so")  # it fails there, and only there
+            wire.call(connection, wire.request(2, "Answer.Now"), wire.response(2, "Answer.Now"))
+
     def test_a_version_that_cannot_go_on_gives_back(self):
         cases = {
             "opens_in_check": r"does not take its config at .*: file: is locked by another",

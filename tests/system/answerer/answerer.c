@@ -1,5 +1,6 @@
 /* A plugin with two endpoints of net/rpc: Answer.Now answers at once, Answer.Later (a blocked
  * query) when it is told that its answer is wanted soon. Both answer with an empty map. */
+#include <switchyard/interfaces.h>
 #include <switchyard/netrpc/endpoints.h>
 #include <switchyard/plugin.h>
 
@@ -81,7 +82,23 @@ add(const sy_host* host,
       error);
 }
 
+#if defined(NEEDS_PROVIDER)
+static int has_provider(const sy_host* host, sy_error* error) {
+  const sy_interfaces* interfaces = host->service(host, SY_INTERFACES);
+  sy_interface* handle = NULL;
+  sy_lease lease;
+  if (interfaces->open(host, SY_NETRPC_ENDPOINTS, &handle, error) != SY_OK) return 0;
+  const int has = interfaces->acquire(handle, &lease) == SY_OK;
+  if (has) interfaces->release(&lease);
+  interfaces->close(handle);
+  return has;
+}
+#endif
+
 static sy_status init(const sy_host* host, sy_string config, sy_instance** made, sy_error* error) {
+#if defined(NEEDS_PROVIDER)
+  if (!has_provider(host, error)) return SY_REVOKED;
+#endif
   sy_instance* self = calloc(1, sizeof *self);
   sy_status status = SY_OK;
   (void)config;
@@ -90,6 +107,9 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
   if (status == SY_OK)
     status = add(host, self, 1, (sy_string){"Answer.Later", 12}, &answer_later, error);
   if (status != SY_OK) return status;
+#if defined(CRASH_IN_INIT)
+  __builtin_trap();
+#endif
   *made = self;
   return SY_OK;
 }
