@@ -14,6 +14,12 @@ target_link_libraries(proto_json PUBLIC Boost::headers)
 
 find_package(Protobuf 3.21 REQUIRED)
 
+# What protoc has written takes a third to a seventh of the time so, and keeps the address sanitizer.
+set(generated_options $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
+if(CMAKE_BUILD_TYPE STREQUAL "Sanitized")
+  list(APPEND generated_options -O0 -fno-sanitize=undefined)
+endif()
+
 # Google's own types that schemas import, as lite code: what libprotobuf has of them is not.
 set(well_known ${CMAKE_CURRENT_BINARY_DIR}/well_known)
 list(TRANSFORM Protobuf_INCLUDE_DIRS PREPEND -I OUTPUT_VARIABLE imports)
@@ -25,7 +31,7 @@ foreach(type any duration struct timestamp)
   list(APPEND sources ${made}.h ${made}.cc)
 endforeach()
 add_library(proto_well_known STATIC ${sources})
-target_compile_options(proto_well_known PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
+target_compile_options(proto_well_known PRIVATE ${generated_options})
 target_include_directories(proto_well_known BEFORE PUBLIC ${well_known})
 target_link_libraries(proto_well_known PUBLIC protobuf::libprotobuf-lite)
 
@@ -35,7 +41,7 @@ function(switchyard_schema name)
   add_library(proto_${name} STATIC ${arg_PROTOS})
   add_library(switchyard::proto_${name} ALIAS proto_${name})
   protobuf_generate(TARGET proto_${name} IMPORT_DIRS ${CMAKE_CURRENT_SOURCE_DIR})
-  target_compile_options(proto_${name} PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
+  target_compile_options(proto_${name} PRIVATE ${generated_options})
   target_include_directories(proto_${name} SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
   target_link_libraries(proto_${name} PUBLIC protobuf::libprotobuf-lite ${arg_USES})
 endfunction()

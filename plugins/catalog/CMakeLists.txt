@@ -1,6 +1,23 @@
 find_package(RocksDB REQUIRED)
 
-# What the plugin does; its entry is apart from it so that tests can link the rest.
+# What commands make of the state: it knows nothing of calls, threads or other servers.
+add_library(plugin_catalog_state STATIC
+  machine/apply.cpp machine/image.cpp machine/parts.cpp machine/peering_commands.cpp
+  state/autopilot.cpp state/checks.cpp state/config_entries.cpp state/connect_ca.cpp state/coordinates.cpp
+  state/discovery_chains.cpp
+  state/federation_states.cpp state/imported.cpp state/indexes.cpp state/intentions.cpp state/kvs.cpp state/metadata.cpp state/nodes.cpp state/peering_secrets.cpp
+  state/peerings.cpp state/prepared_queries.cpp state/registration.cpp state/services.cpp state/sessions.cpp
+  state/trust_bundles.cpp state/txn.cpp state/uuid.cpp
+  store/store.cpp)
+add_library(switchyard::plugin_catalog_state ALIAS plugin_catalog_state)
+target_include_directories(plugin_catalog_state PUBLIC ${PROJECT_SOURCE_DIR})
+target_compile_options(plugin_catalog_state PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
+target_link_libraries(plugin_catalog_state
+  PUBLIC switchyard::sdk switchyard::proto_bexpr switchyard::proto_consul switchyard::proto_peering switchyard::proto_snapshot
+    RocksDB::rocksdb-shared
+  PRIVATE switchyard_warnings)
+
+# What the plugin does with it; its entry is apart from it so that tests can link the rest.
 add_library(plugin_catalog STATIC
   config.cpp server.cpp
   archive/connections.cpp archive/dialogue.cpp archive/line.cpp archive/state_file.cpp
@@ -12,21 +29,13 @@ add_library(plugin_catalog STATIC
   grpc/dataplane.cpp grpc/dns.cpp grpc/health_view.cpp grpc/names.cpp
   grpc/server_discovery.cpp grpc/streams.cpp grpc/subscription.cpp
   interface/observers.cpp
-  machine/apply.cpp machine/image.cpp machine/lock_delays.cpp machine/machine.cpp machine/parts.cpp machine/peering_commands.cpp
-  query/queries.cpp query/watches.cpp
-  state/autopilot.cpp state/checks.cpp state/config_entries.cpp state/connect_ca.cpp state/coordinates.cpp
-  state/discovery_chains.cpp
-  state/federation_states.cpp state/imported.cpp state/indexes.cpp state/intentions.cpp state/kvs.cpp state/metadata.cpp state/nodes.cpp state/peering_secrets.cpp
-  state/peerings.cpp state/prepared_queries.cpp state/registration.cpp state/services.cpp state/sessions.cpp
-  state/trust_bundles.cpp state/txn.cpp state/uuid.cpp
-  store/store.cpp)
+  machine/lock_delays.cpp machine/machine.cpp
+  query/queries.cpp query/watches.cpp)
 add_library(switchyard::plugin_catalog ALIAS plugin_catalog)
-target_include_directories(plugin_catalog PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_options(plugin_catalog PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
 target_link_libraries(plugin_catalog
-  PUBLIC switchyard::sdk switchyard::proto_bexpr switchyard::proto_consul switchyard::proto_consul_message switchyard::proto_dns switchyard::proto_netrpc
-    switchyard::proto_peering switchyard::proto_settings switchyard::proto_sniff switchyard::proto_snapshot
-    switchyard::proto_subscribe RocksDB::rocksdb-shared
+  PUBLIC switchyard::plugin_catalog_state switchyard::proto_consul_message switchyard::proto_dns switchyard::proto_netrpc
+    switchyard::proto_settings switchyard::proto_sniff switchyard::proto_subscribe
   PRIVATE switchyard::proto_dataplane switchyard::proto_dns_service switchyard::proto_serverdiscovery switchyard_warnings)
 set(schemas ${PROJECT_SOURCE_DIR}/proto/public)
 foreach(schema dataplane dns serverdiscovery)

@@ -18,7 +18,8 @@ add_library(plugin_raft STATIC
   driver/calls.cpp driver/config.cpp driver/hand_over.cpp driver/inbound.cpp driver/machine.cpp driver/node.cpp
   driver/node_actions.cpp driver/node_apply.cpp driver/node_calls.cpp driver/node_disk.cpp driver/node_hand_over.cpp
   driver/node_loops.cpp driver/node_restore.cpp driver/outbound.cpp
-  driver/outbounds.cpp driver/wire.cpp)
+  driver/outbounds.cpp driver/wire.cpp
+  consensus.cpp instance.cpp)
 add_library(switchyard::plugin_raft ALIAS plugin_raft)
 target_compile_options(plugin_raft PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
 set_target_properties(plugin_raft PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
@@ -26,6 +27,5 @@ target_link_libraries(plugin_raft PUBLIC switchyard::sdk switchyard::plugin_raft
 
 switchyard_add_plugin(raft
   MANIFEST manifest.json
-  SOURCES consensus.cpp instance.cpp plugin.cpp
+  SOURCES plugin.cpp
   LINK switchyard::plugin_raft switchyard_warnings)
-set_target_properties(raft PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)

@@ -6,5 +6,5 @@ switchyard_schema(peering PROTOS consul/peering.proto USES switchyard::proto_con
 switchyard_schema(peering_stream
   PROTOS consul/peerstream.proto consul/status.proto USES switchyard::proto_consul_service switchyard::proto_peering)
 switchyard_schema(config_entry PROTOS consul/config_entry.proto USES switchyard::proto_consul_service)
-target_compile_options(proto_config_entry PRIVATE -Og) # the largest of all, and on nobody's way: -O2 takes a minute
+target_compile_options(proto_config_entry PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>) # the largest of all, and on nobody's way: -O2 takes a minute
 switchyard_schema(subscribe PROTOS consul/subscribe.proto USES switchyard::proto_config_entry)

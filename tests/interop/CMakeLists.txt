@@ -43,10 +43,9 @@ set_property(TEST interop:raft_command interop:raft_swap APPEND PROPERTY LABELS 
 set(versions ${CMAKE_CURRENT_BINARY_DIR}/raft_versions)
 foreach(version crash_in_probe refuses hangs unwell unwell_for_good)
   switchyard_add_plugin(raft_${version}
-    SOURCES ${PROJECT_SOURCE_DIR}/plugins/raft/consensus.cpp ${PROJECT_SOURCE_DIR}/plugins/raft/instance.cpp
-      raft_versions/version.cpp
+    SOURCES raft_versions/version.cpp
     MANIFEST ${PROJECT_SOURCE_DIR}/plugins/raft/manifest.json LINK switchyard::plugin_raft switchyard_warnings)
-  set_target_properties(raft_${version} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${versions} UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+  set_target_properties(raft_${version} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${versions})
   string(TOUPPER ${version} macro)
   target_compile_definitions(raft_${version} PRIVATE ${macro})
 endforeach()

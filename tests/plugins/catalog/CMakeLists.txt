@@ -4,5 +4,5 @@ switchyard_test(plugins_catalog
     prepared_queries_test.cpp peerings_test.cpp health_view_test.cpp imported_test.cpp
     lock_delays_test.cpp names_test.cpp observers_test.cpp
   USES switchyard::plugin_catalog tests_peer)
-switchyard_fuzz(catalog_command SOURCES command_fuzz.cpp USES switchyard::plugin_catalog
+switchyard_fuzz(catalog_command SOURCES command_fuzz.cpp USES switchyard::plugin_catalog_state
   CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/corpus/command)
