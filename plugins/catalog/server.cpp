@@ -132,6 +132,7 @@ void Server::open() {
       lock_delays_,
       raft_,
       [this](const sy_raft_leadership& leadership) { led(leadership); });
+  leadership_.set_open(true);
   {
     const std::lock_guard lock{mutex_};
     machine_ = machine;
@@ -160,6 +161,8 @@ void Server::let_go() {
   }
   queries_.cancel_all(until); // who has come between the two
   if (!machine) return;
+  leadership_.set_open(false);
+  router_.resume(); // who waits for it to catch up waits for the next version now
   const auto closed = machine->closed();
   machine.reset();
   static_cast<void>(closed.wait_for(kReadersLimit)); // else it cannot be opened, which says so

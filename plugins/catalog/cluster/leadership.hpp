@@ -42,10 +42,16 @@ public:
     caught_up_ = std::max(caught_up_, term);
   }
 
-  /// This server leads, and its state has every write that was acknowledged.
+  /// The state is closed, or opened: while there is none there is nothing to catch up with.
+  void set_open(bool open) {
+    const std::lock_guard lock{mutex_};
+    caught_up_ = open ? 0 : UINT64_MAX;
+  }
+
+  /// This server leads, and its state lacks no write that was acknowledged.
   [[nodiscard]] bool ready() const {
     const std::lock_guard lock{mutex_};
-    return leader_.here && caught_up_ == leader_.term;
+    return leader_.here && caught_up_ >= leader_.term;
   }
 
   [[nodiscard]] Leader leader() const {

@@ -16,6 +16,11 @@ std::chrono::nanoseconds pause(std::chrono::nanoseconds hold) {
       std::uniform_int_distribution<std::int64_t>{1, hold.count() / 16}(generator)};
 }
 
+/// What an operator needs of a leader that will never catch up, as its state machine has stopped.
+bool mends_cluster(const Call& call) {
+  return call.method().starts_with("Operator.Raft") || call.method() == "Operator.ServerHealth";
+}
+
 } // namespace
 
 /// A call that another server answers.
@@ -57,9 +62,11 @@ bool Router::is_local(const Terms& terms) const {
 void Router::route(CallPointer call, Terms terms, Here here) {
   if (is_here(terms)) return here(std::move(call));
   if (!is_local(terms)) return call->fail(kNoPath);
-  const auto leader = other_leader();
-  if (leader.empty()) return again(std::move(call), std::move(terms), std::move(here));
-  forward(std::move(call), std::move(terms), std::move(here), leader);
+  if (mends_cluster(*call) && leadership_.leader().here) return here(std::move(call));
+  if (const auto leader = other_leader(); !leader.empty())
+    return forward(std::move(call), std::move(terms), std::move(here), leader);
+  again(std::move(call), std::move(terms), std::move(here));
+  if (leadership_.ready()) workers_.post([this] { resume(); }); // it has caught up meanwhile
 }
 
 std::string Router::other_leader() const {
