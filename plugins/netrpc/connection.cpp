@@ -136,7 +136,7 @@ void Connection::pass_on() {
 }
 
 void Connection::stay() {
-  has_heir_ = false;
+  give_heir_up();
   drain_without_heir();
   flush();
 }

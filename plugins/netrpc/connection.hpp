@@ -95,6 +95,8 @@ protected:
   /// It drains, and goes to the next generation as soon as it is at_rest().
   [[nodiscard]] bool has_heir() const noexcept { return has_heir_; }
 
+  void give_heir_up() noexcept { has_heir_ = false; }
+
   /// Bytes put out and not taken by the peer.
   [[nodiscard]] std::size_t queued() const { return writing_.size() + output().size(); }
 

@@ -37,7 +37,7 @@ Instance::Share::Share(Instance& instance, const sy_dial* dial, std::uint32_t in
           instance.config_,
           instance.endpoints_,
           instance.metrics_,
-instance.succession_,
+          instance.succession_,
           instance},
       clients{instance.host_.get(), dial, loop} {}
 

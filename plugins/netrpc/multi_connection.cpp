@@ -66,7 +66,7 @@ std::optional<std::vector<std::byte>> MultiConnection::at_rest() {
 }
 
 void MultiConnection::drain_without_heir() {
-  if (!farewell_.armed()) end_farewell();
+  if (prolonged_) end_farewell();
 }
 
 // hashicorp/yamux answers a ping before what another thread of its client was about to send: a
@@ -91,7 +91,9 @@ void MultiConnection::drain_streams() {
 
 void MultiConnection::end_farewell() {
   if (!draining_) drain_streams();
-  if (has_heir()) return;
+  if (has_heir() && !std::exchange(prolonged_, true))
+    return loop().deadlines.arm_after(farewell_, loop().config.request_timeout);
+  give_heir_up();
   left_ = true;
   for_each_conversation([](Conversation& conversation) { conversation.end_when_idle(); });
   finish_if_drained();

@@ -81,6 +81,7 @@ private:
   std::uint32_t conversations_ = 0;
   Deadline farewell_;      ///< of the peer's answer to it, then of what it sent before
   bool draining_ = false;  ///< the peer knows: a stream is used no second time
+  bool prolonged_ = false; ///< the farewell is over, but it may still come to rest
   bool left_ = false;      ///< what the peer sent before it knew is here
   bool held_back_ = false; ///< a conversation was told not to begin
   std::ptrdiff_t held_input_ = 0;

@@ -109,6 +109,14 @@ class Succession(unittest.TestCase):
         self.assertEqual(wire.read_to_end(connection), wire.response(2, LATER))
         self.assert_alone_with(0)
 
+    def test_a_session_that_never_comes_to_rest_is_ended(self):
+        self.serve(plugins={"netrpc": {"library": "netrpc.so", "config": {"request_timeout": "500ms"}}}, limits={"drain_timeout": "600s"})
+        connection, ping = self.dial(), wire.frame(wire.PING, wire.SYN, 0, 7)
+        wire.call(connection, ping + ping[:5], wire.frame(wire.PING, wire.ACK, 0, 7), bytes([wire.YAMUX]))
+        self.swap()
+        wire.read_to_end(connection)
+        self.assert_alone_with(0)
+
     def test_a_plugin_of_another_id_inherits_nothing(self):
         self.serve(plugins={"netrpc": {"library": "netrpc.so"}})
         connection = self.dial()
