@@ -61,7 +61,7 @@ OrRefusal<void> rehearse(const PluginEnvironment& around, StagedPlugin plugin, s
     });
   }
   if (hangs(done)) return done; // the call keeps the trial
-  const auto survived = trial->code->standing().last_end.empty();
+  const auto survived = trial->code->standing().process != 0;
   if (inited) { // how it stops is judged when it has served
     static_cast<void>(ask("stop() of a trial", [](Rehearsal& of, sy_error* error) {
       const auto stopped = of.code->api().stop(of.code->handle(), error);
