@@ -26,6 +26,7 @@ class Catalog(Clustered):
 
     def test_every_value_is_read_as_it_was_set(self):
         (member,) = self.cluster(1)
+        until(member.serves, "a leader")
         for words in (("-byte", "0"), ("-byte", "4", "-c", "16", "-streams", "16")):
             for method in ("mix", "KVS.List"):
                 self.works(member.client(method, *words))
@@ -62,7 +63,7 @@ class Catalog(Clustered):
     def test_the_first_read_after_a_kill_has_the_last_write(self):
         """It is held while the server elects itself, and thousands of commands are to be applied again then."""
         (member,) = self.cluster(1)
-        self.works(member.client("KVS.Apply", "-keys", "5000", "-streams", "64", seconds=0.1))
+        self.works(member.client("KVS.Apply", "-keys", "1000", "-streams", "64", seconds=1))
         write = {"Op": "set", "DirEnt": {"Key": "last", "Value": b"there"}}
         self.assertEqual(Speaker(member.server.address).call("KVS.Apply", pack(write))[0], "")
         member.kill()

@@ -51,7 +51,7 @@ class LargeState(Clustered):
         begin = time.monotonic()
         self.assertEqual(ask(empty[0].at, body=archive, Op=RESTORE)[0]["Error"], b"")
         for member in empty:
-            until(lambda member=member: member.serves("KVS.Get", "-stale", "-no-seed", "-warmup", "0s"), "the state")
+            until(lambda member=member: member.serves("KVS.Get", "-stale", "-no-seed"), "the state")
         restoring = time.monotonic() - begin
 
         seen = source.client("KVS.List", "-copies", ",".join(member.at for member in empty), "-up-to", str(answer["Index"]))
@@ -64,7 +64,7 @@ class LargeState(Clustered):
         until(lambda: put(member.at, "ready", b""), "a leader")
         member.client("KVS.Apply", "-fill", str(KEYS))
         with concurrent.futures.ThreadPoolExecutor(1) as beside:
-            reader = beside.submit(member.client, "KVS.ListKeys", "-no-seed", "-keys", str(KEYS), "-warmup", "0s", "-streams", "2")
+            reader = beside.submit(member.client, "KVS.ListKeys", "-no-seed", "-keys", str(KEYS), "-streams", "2")
             for _ in range(3):
                 command("plugin", "swap", "catalog", "--socket", member.server.socket)
         self.assertEqual(reader.result()["errors"], 0, reader.result())

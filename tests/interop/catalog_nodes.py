@@ -46,14 +46,14 @@ class Member:
 
     def client(self, method, *words, seconds=SECONDS):
         """What the client in Go has seen; it fails by itself when a value is not what it set."""
-        asked = [CLIENT, "-addr", self.at, "-method", method, "-d", f"{seconds}s", *words]
+        asked = [CLIENT, "-addr", self.at, "-method", method, "-d", f"{seconds}s", "-warmup", "0s", *words]
         done = subprocess.run(asked, capture_output=True, text=True, timeout=LIMIT + seconds)
         if not done.stdout:  # it could not write the keys that it reads
             return {"errors": 1, "ops": 0, "why": done.stderr}
         return json.loads(done.stdout.splitlines()[-1])
 
     def serves(self, method="mix", *words):
-        return self.client(method, *words, seconds=1)["errors"] == 0
+        return self.client(method, *words, seconds=0.2)["errors"] == 0
 
 
 class Clustered(unittest.TestCase):
