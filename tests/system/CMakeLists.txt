@@ -127,6 +127,7 @@ add_custom_target(smoke DEPENDS switchyard netrpc grpc grpc_echo echo forwarder 
 
 switchyard_system_test(forwarding LABELS smoke beside)
 switchyard_system_test(tls_table LABELS smoke beside)
+switchyard_system_test(shipped LABELS beside)
 switchyard_system_test(openings LABELS beside)
 switchyard_system_test(tls_listener LABELS smoke beside)
 switchyard_system_test(lifecycle LABELS smoke)
