@@ -91,15 +91,6 @@ class Succession(unittest.TestCase):
                 wire.call(connection, asked, answered)
         swaps.result()
 
-    def test_a_rollback_brings_them_back(self):
-        self.serve(swap={"window": "600s"})
-        self.swap()
-        connection = self.dial()
-        wire.ping(connection, opening=bytes([wire.RPC]))
-        self.operate("plugin", "rollback", "netrpc")
-        self.assert_alone_with(1)
-        wire.ping(connection, 2)
-
     def test_a_client_that_has_said_all_is_answered_by_who_has_heard_it(self):
         self.serve()
         connection = self.dial()

@@ -90,7 +90,7 @@ class UnderLoad(Swap):
             print(f"{account['calls']} calls over {account['sessions']} sessions, worst {1000 * account['worst']:.1f} ms, "
                   f"{memory_after - memory} KiB in {SWAPS - 10} swaps", flush=True)
 
-    def test_a_connection_stays_with_its_generation(self):
+    def test_a_connection_stays_with_its_generation_until_that_leaves(self):
         with Server(swap={"window": "60s"}) as server, wire.dial(server.address) as old:
             wire.ping(old, 1, bytes([wire.RPC]))
             self.swap(server, "netrpc", version("netrpc_next"))
@@ -103,9 +103,9 @@ class UnderLoad(Swap):
 
                 said = command("plugin", "rollback", "netrpc", "--socket", server.socket)
                 self.assertIn("netrpc 0.1.0 serves as generation 1 again", said)
-                self.assertEqual(wire.read_to_end(new), b"", "it is drained with its generation")
-            wire.ping(old, 4)
-            self.alone(server, "netrpc")
+                self.alone(server, "netrpc")
+                wire.ping(new, 4)  # it was passed on
+            wire.ping(old, 5)
             self.assertEqual(self.plugin(server, "netrpc")["generation"], 1)
 
 
