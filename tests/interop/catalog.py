@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Keys and values for a client in Go with Debian's net-rpc-msgpackrpc and yamux, which checks every value that it reads."""
 
+import contextlib
 import json
 import pathlib
 import subprocess
@@ -23,6 +24,9 @@ class Catalog(Clustered):
     def works(self, seen, least=10):
         self.assertEqual(seen["errors"], 0, seen)
         self.assertGreater(seen["ops"], least, seen)
+
+    def speaker(self, member):
+        return self.enterContext(contextlib.closing(Speaker(member.server.address)))
 
     def test_every_value_is_read_as_it_was_set(self):
         (member,) = self.cluster(1)
@@ -58,18 +62,41 @@ class Catalog(Clustered):
         for _ in range(2):
             member.kill()
             member.start()
-            until(lambda: member.serves("KVS.Get", "-no-seed", "-keys", "500"), "every key")
+            until(lambda: member.serves("KVS.List", "-no-seed", "-keys", "500"), "every key")
 
     def test_the_first_read_after_a_kill_has_the_last_write(self):
         """It is held while the server elects itself, and thousands of commands are to be applied again then."""
         (member,) = self.cluster(1)
         self.works(member.client("KVS.Apply", "-keys", "1000", "-streams", "64", seconds=1))
         write = {"Op": "set", "DirEnt": {"Key": "last", "Value": b"there"}}
-        self.assertEqual(Speaker(member.server.address).call("KVS.Apply", pack(write))[0], "")
+        self.assertEqual(self.speaker(member).call("KVS.Apply", pack(write))[0], "")
         member.kill()
         member.start()
-        error, answer = Speaker(member.server.address).call("KVS.Get", pack({"Key": "last"}))
+        error, answer = self.speaker(member).call("KVS.Get", pack({"Key": "last"}))
         self.assertEqual((error, [entry["Value"] for entry in answer["Entries"] or []]), ("", [b"there"]))
+
+    def test_a_leader_without_a_majority_answers_no_consistent_read(self):
+        members = self.cluster(3)
+        until(members[0].serves, "a leader")
+        _, at = self.speaker(members[0]).call("Status.Leader", pack({}))
+        leader = next(member for member in members if member.at == at.decode())
+        for member in set(members) - {leader}:
+            member.server.kill()
+        speaker, key = self.speaker(leader), {"Key": "rpcbench/0"}
+        self.assertEqual(speaker.call("KVS.Get", pack(key | {"RequireConsistent": True}))[0], "No cluster leader")
+        _, stale = speaker.call("KVS.Get", pack(key | {"AllowStale": True}))
+        self.assertEqual((len(stale["Entries"]), stale["KnownLeader"]), (1, False))
+        self.assertGreater(stale["LastContact"], 0)
+
+    def test_what_is_not_here_cannot_be_found(self):
+        (member,) = self.cluster(1)
+        missing = {
+            "method": ["Catalog.GatewayServices", "Internal.GatewayServiceDump"],
+            "service": ["AutoConfig.InitialConfiguration", "AutoEncrypt.Sign", "FederationState.Get", "FederationState.List"],
+        }
+        for what, methods in missing.items():
+            for method in methods:
+                self.assertEqual(self.speaker(member).call(method, pack({}))[0], f"rpc: can't find {what} {method}")
 
     def test_a_follower_asks_its_leader(self):
         members = self.cluster(3)

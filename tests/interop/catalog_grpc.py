@@ -11,6 +11,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "dialogues"), str(HERE / "agent"), str(HERE)]
 
 import stage  # first: it says where the others are
+import backups
 import dns_query
 import grpc
 import wire
@@ -175,6 +176,14 @@ class Services(unittest.TestCase):
         late = Events(self.internal, Key="web", Index=index)
         self.assertTrue(late.next().NewSnapshotToFollow)
         self.assertGreater(late.snapshot()[1], index)
+
+    def test_a_subscriber_is_told_of_a_restore(self):
+        self.register()
+        _, archive = backups.ask(self.founder["address"])
+        events = Events(self.internal, Key="web")
+        events.snapshot()
+        self.assertEqual(backups.ask(self.founder["address"], archive, Op=backups.RESTORE)[0]["Error"], b"")
+        self.assertEqual(events.failure()[0], grpc.StatusCode.ABORTED)
 
     def comes_back(self, index, number):
         """What a subscriber with `index` is told of the next instance, once it is there before that."""

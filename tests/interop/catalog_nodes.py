@@ -53,7 +53,8 @@ class Member:
         return json.loads(done.stdout.splitlines()[-1])
 
     def serves(self, method="mix", *words):
-        return self.client(method, *words, seconds=0.2)["errors"] == 0
+        seen = self.client(method, *words, seconds=0.2)
+        return seen["errors"] == 0 and seen["ops"] > 0
 
 
 class Clustered(unittest.TestCase):

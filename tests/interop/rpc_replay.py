@@ -42,23 +42,15 @@ ANY = {
     "PrimaryModifyIndex": "the order in which a server begins",
     "LastIndex": "how far the log is, whoever writes",
 }
-# calls that are not made, and why
-LEFT_OUT = {
-    "056": "near: the order of what was measured",
-    "073": "coordinates of an agent that runs",
-    "074": "coordinates of an agent that runs",
-}
-# the same of calls that ours answer otherwise
+# calls that ours refuse, in words that say why
 OTHERWISE = {
-    "076": "events go by gossip, which they do not speak",
-    "103": "without Connect there are no intentions",
-    "104": "without Connect there are no intentions",
-    "105": "without Connect there are no intentions",
-    "112": "there is no federation",
+    "076": "this server speaks no gossip, by which that would go",
+    **dict.fromkeys(("103", "104", "105"), "Connect must be enabled in order to use this endpoint"),
+    "112": "rpc: can't find service FederationState.List",
 }
 # what ours say otherwise in the others, by its place, and why
 UNLIKE = {
-    r"-(055.*Nodes\[2\]|077.*Dump\[2\]|079.*Nodes\[1\]\.Node)\.(ID|Meta|TaggedAddresses)": "of a server they know its name and address",
+    r"-(055.*Nodes\[2\]|056.*Nodes\[1\]|077.*Dump\[2\]|079.*Nodes\[1\]\.Node)\.(ID|Meta|TaggedAddresses)": "of a server they know its name and address",
     r"-(077.*Dump\[2\]\.Services\[0\]|079.*Nodes\[1\]\.Service)\.Meta": "what serf says of itself",
     r"-(109|111).*\.Servers\[0\]\.ID": "a server of raft has the id that its configuration gives it",
 }
@@ -141,7 +133,7 @@ class Connection:
 class Replay:
     def __init__(self, address, reference=False):
         self.address = address
-        self.left_out = LEFT_OUT if reference else LEFT_OUT | OTHERWISE
+        self.refused = {} if reference else OTHERWISE
         self.unlike = None if reference else re.compile("|".join(UNLIKE))
         self.connection = Connection(address)
         self.identifiers = {}  # recorded -> here
@@ -162,10 +154,29 @@ class Replay:
                 at = sent.find(key, at + len(key))
         return sent
 
+    def aside(self, request):
+        """(error, body), on a connection of its own."""
+        connection = Connection(self.address)
+        with connection.socket:
+            connection.send(request)
+            return connection.receive()
+
+    def tell_coordinates(self):
+        """As the agents did beside the recording: those that a later answer has."""
+        listing = RECORDINGS[72]
+        recorded = (RPC / f"{listing}.s2c.bin").read_bytes()
+        for found in re.finditer(re.escape(b"\x83" + wire.text("Coord")), recorded):
+            fields = recorded[found.start() + 1 : decode(recorded, found.start())[1]]
+            self.aside(wire.request(1, "Coordinate.Update", b"\x84" + wire.text("Datacenter") + wire.text("dc1") + fields))
+        stage.until(lambda: len(self.aside(self.request(listing))[1]["Coordinates"]) == 2, "both coordinates are written")
+
     def play(self, name):
         number = name.split("-")[1]
-        if number in self.left_out:
+        if number in self.refused:
+            self.differ(f"{name} error", None, self.refused[number], self.aside(self.request(name))[0])
             return
+        if number == "056":  # the first that sorts by them
+            self.tell_coordinates()
         if number == "081":  # waits until 082 has changed what it asks for
             self.waiting = Connection(self.address)
             self.waiting.send(self.request(name))
@@ -288,7 +299,7 @@ def main():
             replay.play(name)
         replay.ordered()
     print(*replay.differences, sep="\n")
-    print(f"{len(RECORDINGS) - len(replay.left_out)} calls, {len(replay.differences)} differences")
+    print(f"{len(RECORDINGS)} calls, {len(replay.refused)} of them refused, {len(replay.differences)} differences")
     return 1 if replay.differences else 0
 
 

@@ -100,7 +100,8 @@ void check_one_of(std::uint8_t which, std::span<const std::byte> body) {
       check_entry<ServiceResolver>,
       check_entry<ServiceRouter>,
       check_entry<ServiceSplitter>,
-      check_entry<TerminatingGateway>};
+      check_entry<TerminatingGateway>,
+      check<DatacentersRequest>};
   kChecks[which % std::size(kChecks)](body);
 }
 
