@@ -1,4 +1,5 @@
 #include <host/check/cases.hpp>
+#include <host/check/verdicts.hpp>
 #include <host/plugin/elf.hpp>
 #include <host/plugin/probe.hpp>
 #include <host/plugin/staging.hpp>
@@ -36,12 +37,6 @@ constexpr std::array<std::array<std::string_view, 2>, 12> kForbidden{{
     {"pthread_key_create",
      "a destructor for a thread of the host would point into code that has gone"},
 }};
-
-std::string absolute(const std::string& file) {
-  std::error_code unknown;
-  const auto path = fs::absolute(file, unknown);
-  return unknown ? file : path.lexically_normal().string();
-}
 
 bool contains(std::span<const std::byte> bytes, std::string_view words) {
   const std::string_view text{reinterpret_cast<const char*>(bytes.data()), bytes.size()};

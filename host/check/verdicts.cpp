@@ -13,12 +13,6 @@ namespace {
 
 constexpr auto kEndLimit = 40s; ///< more than drain and every control call may take
 
-std::string absolute(const std::string& file) {
-  std::error_code unknown;
-  const auto path = fs::absolute(file, unknown);
-  return unknown ? file : path.lexically_normal().string();
-}
-
 /// "3 × socket, pipe"
 std::string counted(const std::vector<std::string>& names) {
   std::map<std::string, std::size_t> times;
@@ -58,6 +52,12 @@ bool judge_process(const Served& served, const std::string& when, CaseResult& re
 }
 
 } // namespace
+
+std::string absolute(const std::string& file) {
+  std::error_code unknown;
+  const auto path = fs::absolute(file, unknown);
+  return unknown ? file : path.lexically_normal().string();
+}
 
 ServedPlugin served_plugin(const PluginCheck& trial, const Examined& plugin) {
   ServedPlugin served{.file = absolute(trial.file), .config = trial.config};

@@ -11,11 +11,6 @@
 namespace switchyard::host {
 namespace {
 
-void add_json(CLI::App& command, Output& output) {
-  command.add_flag_callback(
-      "--json", [&output] { output = Output::Json; }, "Print one line of JSON for machines");
-}
-
 void add_check(CLI::App& parent, CheckOrder& wanted, std::function<ExitCode()>& carry_out) {
   auto* check = parent.add_subcommand(
       "check", "Put a plugin through what a host would, in processes of their own");
@@ -55,6 +50,11 @@ void add_check(CLI::App& parent, CheckOrder& wanted, std::function<ExitCode()>& 
 }
 
 } // namespace
+
+void add_json(CLI::App& command, Output& output) {
+  command.add_flag_callback(
+      "--json", [&output] { output = Output::Json; }, "Print one line of JSON for machines");
+}
 
 void add_author_commands(
     CLI::App& parent, AuthorOrder& order, std::function<ExitCode()>& carry_out) {

@@ -38,6 +38,9 @@ struct AuthorOrder {
   CheckOrder check;
 };
 
+/// Gives `command` the flag --json; `output` outlives the parsing.
+void add_json(CLI::App& command, Output& output);
+
 /// Adds the commands of an author to `parent`. Whichever is named puts what it does into
 /// `carry_out`; both outlive the parsing.
 void add_author_commands(

@@ -57,11 +57,6 @@ struct Order {
   std::function<ExitCode()> carry_out;
 };
 
-void add_json(CLI::App& command, Output& output) {
-  command.add_flag_callback(
-      "--json", [&output] { output = Output::Json; }, "Print one line of JSON for machines");
-}
-
 /// An option that takes a duration of at least `least`.
 template <class Duration>
 void add_duration(
