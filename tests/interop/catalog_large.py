@@ -65,7 +65,7 @@ class LargeState(Clustered):
         member.client("KVS.Apply", "-fill", str(KEYS))
         with concurrent.futures.ThreadPoolExecutor(1) as beside:
             reader = beside.submit(member.client, "KVS.ListKeys", "-no-seed", "-keys", str(KEYS), "-streams", "2")
-            for _ in range(3):
+            for _ in range(2):  # a generation stays until its read is answered, and there may be three
                 command("plugin", "swap", "catalog", "--socket", member.server.socket)
         self.assertEqual(reader.result()["errors"], 0, reader.result())
 
