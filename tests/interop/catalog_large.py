@@ -65,7 +65,8 @@ class LargeState(Clustered):
         member.client("KVS.Apply", "-fill", str(KEYS))
         with concurrent.futures.ThreadPoolExecutor(1) as beside:
             reader = beside.submit(member.client, "KVS.ListKeys", "-no-seed", "-keys", str(KEYS), "-streams", "2")
-            for _ in range(2):  # a generation stays until its read is answered, and there may be three
+            for _ in range(3):  # a generation stays until its read is answered
+                until(lambda: all(len(each["generations"]) < 3 for each in member.server.status()["plugins"]), "room for another")
                 command("plugin", "swap", "catalog", "--socket", member.server.socket)
         self.assertEqual(reader.result()["errors"], 0, reader.result())
 

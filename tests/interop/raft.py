@@ -162,8 +162,7 @@ class Raft(ClusterTest):
                 cluster.nodes.remove(still)
                 try:
                     self.write(cluster, 200)
-                    # What crossed the pause has a place and is not counted, or the other way round.
-                    until(lambda road=still.road: abs(road.words - PIPELINE) <= 3, f"{PIPELINE} requests sent ahead")
+                    until(lambda road=still.road: road.words == PIPELINE, f"{PIPELINE} requests sent ahead")
                 finally:
                     resume(still)
                 cluster.nodes.append(still)

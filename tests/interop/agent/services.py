@@ -67,7 +67,8 @@ class Services(Case):
 
     def test_ttl_check_that_nobody_renews(self):
         name = self.unique("ttl")
-        self.register(Name=name, Check={"TTL": "1s", "Status": "passing"})
+        self.register(Name=name, Check={"TTL": "3s", "Status": "passing"})
+        self.becomes(name, "passing")
         self.assertEqual(self.becomes(name, "critical")["Output"], "TTL expired")
 
     def test_http_check(self):
