@@ -303,7 +303,8 @@ SwapStanding Swaps::State::standing(const Generations& plugin) const {
   if (const auto found = current.find(&plugin); found != current.end())
     standing.phase = found->second->phase();
   for (const auto& generation : plugin.leaving()) {
-    if (generation->state() != PluginState::Draining) continue;
+    const auto state = generation->state();
+    if (state != PluginState::Draining && state != PluginState::Quiesced) continue;
     standing.leaving.push_back(
         said(*generation) + ": " + std::to_string(generation->services().connections) +
         " connections");
