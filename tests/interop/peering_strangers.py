@@ -271,6 +271,13 @@ class Followers(Peered):
 
     def test_no_stream_before_there_is_an_authority(self):
         """No leader can make one while nobody follows it, and this one leads for a while yet."""
+        here, opening, refusal = until(self.open_without_authority, "an answer within the leader's lease")
+        self.assertEqual((refusal["code"], refusal["details"]), (UNAVAILABLE, "Connect CA is not yet initialized"))
+        here.ask("GenerateToken", PeerName="other")  # once there is one
+        Stranger(self, "dial", until(here.leader, "somebody leads").external).say(open=opening).hears("request")
+
+    def open_without_authority(self):
+        """(cluster, opening, refusal); None when the lease was over by then, and whoever answered did not lead."""
         here = Cluster(self, 2, patience="5s")
         leader, opening = self.opening(here)
         (follower,) = (each.server for each in here.members if each is not leader)
@@ -280,11 +287,10 @@ class Followers(Peered):
             file.write_text(file.read_text().replace("tls = false }", "tls = true }"))  # of the plugin, not of the listener
             command("reload", "--socket", leader.server.socket)
             refusal = Stranger(self, "dial", leader.external).say(open=opening).hears_all("code")
+            leads = leader.speaker.call("Status.Leader", b"\x80")[1] == leader.at.encode()
         finally:
             follower.signal(signal.SIGCONT)
-        self.assertEqual((refusal["code"], refusal["details"]), (UNAVAILABLE, "Connect CA is not yet initialized"))
-        here.ask("GenerateToken", PeerName="other")  # once there is one
-        Stranger(self, "dial", until(here.leader, "somebody leads").external).say(open=opening).hears("request")
+        return (here, opening, refusal) if leads else None
 
     def opening(self, here):
         """The leader, and what a peer that has used a token of its cluster opens a stream with."""
