@@ -71,13 +71,28 @@ void Node::begin(Open open) {
   try {
     files_.start(host_, "raft-files", 1);
     snapshots_.start(host_, "raft-snapshot", 1);
-    disk_thread_ = Thread{host_, "raft-disk", [this] { write_disk(); }};
-    machine_thread_ = Thread{host_, "raft-machine", [this] { run_machine(); }};
+    for (auto& thread : threads_)
+      thread = Thread{host_, "raft", [this] { work(); }};
   } catch (const std::exception&) {
     let_go();
     throw;
   }
   wake_home();
+}
+
+void Node::work() {
+  std::unique_lock lock{mutex_};
+  for (;;) {
+    work_.wait(lock, [this] { return ending_ || write_due() || machine_due(); });
+    if (ending_) return;
+    if (write_due()) {
+      write_batch(lock);
+    } else {
+      machine_runs_ = true;
+      run_machine(lock);
+      machine_runs_ = false;
+    }
+  }
 }
 
 /// Nothing has been written here but perhaps the first term, in which nobody is elected: to found a
@@ -109,13 +124,12 @@ void Node::let_go() {
         effects.finished);
     new_calls_.clear();
     snapshot_calls_.clear();
-    disk_work_.notify_all();
-    machine_work_.notify_all();
+    work_.notify_all();
   }
   for (const auto& finished : effects.finished)
     finished.tell();
-  disk_thread_.join();
-  machine_thread_.join();
+  for (auto& thread : threads_)
+    thread.join();
   snapshots_.drop();
   files_.drop();
   if (restored_by_) restored_by_->restored(false);
@@ -251,7 +265,7 @@ void Node::end_snapshot(std::uint64_t request, bool whole) {
       if (error.empty()) {
         receipt->whole = true;
         to_restore_.push_back(request);
-        machine_work_.notify_one();
+        work_.notify_one();
       } else {
         receipts_.erase(request);
         refuse_state(*receipt, SY_INVALID, error, effects);
@@ -306,7 +320,7 @@ void Node::exchange(
   machine_placed_ = false;
   machine_error_ = std::exchange(inherited_error_, {});
   machine_durable_ = 0;
-  machine_work_.notify_one();
+  work_.notify_one();
 }
 
 void Node::forget_machine_error() {

@@ -13,6 +13,7 @@
 #include <plugins/raft/log/ballot_file.hpp>
 #include <plugins/raft/snapshot/snapshot_file.hpp>
 
+#include <array>
 #include <atomic>
 #include <condition_variable>
 #include <mutex>
@@ -62,8 +63,9 @@ struct Outcoming {
 ///
 /// The core and the log are behind one lock, which is never held while anything waits: whoever has
 /// an event takes it, lets the core decide, notes what is to be done, and does it once the lock is
-/// free. The disk is written by one thread, which takes all that has come together while it wrote;
-/// the state machine is called by another.
+/// free. Two threads share two jobs, each done by one at a time: to write all that has come
+/// together during the last write, and to call the state machine. So who has written a command
+/// applies it without waking anybody, and neither job ever waits for the other.
 class Node {
 public:
   /// Where requests go out. [home]
@@ -203,8 +205,7 @@ private:
   struct Effects {
     std::vector<Finished> finished;
     std::vector<std::string> violations;
-    bool wakes_disk = false; ///< one that is woken under the lock has to wait for that at once
-    bool wakes_machine = false;
+    int wakes = 0; ///< threads: one that is woken under the lock has to wait for that at once
   };
 
   template <class Event>
@@ -229,6 +230,7 @@ private:
   void deliver(Delivery delivery);
 
   // node_calls.cpp
+  void start_calls();
   void start_call(CallId id, Time now, Effects& effects);
 
   // node_restore.cpp
@@ -245,7 +247,6 @@ private:
   // node_loops.cpp
   void flush(std::uint32_t loop);
   void wake_home();
-  void post_home();
   void home_turn();
   void arm();
   static void timer_fired(void* self);
@@ -253,6 +254,7 @@ private:
   // node.cpp
   template <class Open>
   void begin(Open open);
+  void work();
   void close();
   void forget_machine_error();
   void begin_again();
@@ -270,13 +272,22 @@ private:
   void campaign();
 
   // node_disk.cpp
-  void write_disk();
+  [[nodiscard]] bool write_due() const;
+  void write_batch(std::unique_lock<std::mutex>& lock);
   void open_directory();
   void found(const raftwire::Configuration& founders);
   void open_core(std::uint64_t commit_index);
 
   // node_apply.cpp
-  void run_machine();
+  [[nodiscard]] bool machine_due() const;
+
+  [[nodiscard]] bool machine_usable() const {
+    return machine_ != nullptr && machine_error_.empty();
+  }
+
+  [[nodiscard]] bool installed() const { return restored_ == 0 || install_written_; }
+
+  void run_machine(std::unique_lock<std::mutex>& lock);
   [[nodiscard]] bool place_machine(std::unique_lock<std::mutex>& lock);
   void apply_some(std::unique_lock<std::mutex>& lock);
   void machine_failed(std::string text);
@@ -300,12 +311,13 @@ private:
   std::optional<DirectoryLock> lock_;
   std::unique_ptr<Disk> disk_;
   std::unique_ptr<Log> log_;
-  std::optional<BallotFile> ballots_; ///< the disk thread's, while it runs
+  std::optional<BallotFile> ballots_; ///< of who writes, while the threads run
   std::unique_ptr<Core> core_;        ///< null: not begun, or ended
   bool ending_ = false;
   bool refusing_ = false;            ///< calls
   bool quiet_ = false;               ///< no event is taken
   bool led_ = false;                 ///< when it was made quiet
+  std::condition_variable work_;     ///< a job is due, or the end
   std::condition_variable progress_; ///< while it is either: a call has ended, a batch is written
 
   std::unordered_map<RequestId, Origin> requests_;
@@ -320,7 +332,6 @@ private:
   std::vector<CallId> new_calls_; ///< not yet with the core
 
   // What is to be written.
-  std::condition_variable disk_work_;
   WriteId wanted_ = 0;
   WriteId begun_ = 0;
   std::optional<Ballot> ballot_to_write_;
@@ -330,7 +341,7 @@ private:
   std::string disk_error_;
 
   // The state machine.
-  std::condition_variable machine_work_;
+  bool machine_runs_ = false;
   std::shared_ptr<const Machine> machine_;
   std::vector<std::shared_ptr<const Machine>> displaced_; ///< are to be told
   bool machine_placed_ = false;
@@ -359,8 +370,7 @@ private:
   std::atomic<bool> cancelled_ = false;
 
   Timer timer_; ///< [home]
-  Thread disk_thread_;
-  Thread machine_thread_;
+  std::array<Thread, 2> threads_;
   Workers files_;
   Workers snapshots_;
 };

@@ -11,7 +11,7 @@ void Node::act(Effects& effects) {
       std::visit([&](auto& one) { carry_out(one, effects); }, action);
     }
   }
-  effects.wakes_disk = wanted_ != begun_ || log_->has_batch();
+  effects.wakes = int{write_due()} + int{machine_due()};
 }
 
 void Node::carry_out(SaveBallot& action, Effects&) {
@@ -41,9 +41,8 @@ void Node::carry_out(Compact& action, Effects&) {
   log_->compact(action.index);
 }
 
-void Node::carry_out(Apply& action, Effects& effects) {
+void Node::carry_out(Apply& action, Effects&) {
   apply_to_ = action.index;
-  effects.wakes_machine = true;
 }
 
 void Node::deliver(Delivery delivery) {
@@ -165,7 +164,7 @@ void Node::carry_out(CallDone& action, Effects& effects) {
   }
 }
 
-void Node::carry_out(LeaderChanged& action, Effects& effects) {
+void Node::carry_out(LeaderChanged& action, Effects&) {
   const bool led = leader_.role == Role::Leader;
   const bool leads = action.role == Role::Leader;
   if (led != leads) metrics_.leader.add(leads ? 1 : -1);
@@ -178,7 +177,6 @@ void Node::carry_out(LeaderChanged& action, Effects& effects) {
   }
   leader_ = action;
   leadership_ = std::move(action);
-  effects.wakes_machine = true;
   give_way();
 }
 

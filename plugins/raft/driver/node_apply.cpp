@@ -1,4 +1,4 @@
-// The thread that calls the state machine.
+// Calling the state machine.
 #include <switchyard/bytes.hpp>
 
 #include <plugins/raft/driver/node.hpp>
@@ -13,78 +13,74 @@ constexpr std::size_t kBatchBytes = 4U << 20;
 
 } // namespace
 
-void Node::run_machine() {
-  std::unique_lock lock{mutex_};
-  const auto installed = [this] { return restored_ == 0 || install_written_; };
-  const auto usable = [this] { return machine_ != nullptr && machine_error_.empty(); };
-  for (;;) {
-    machine_work_.wait(lock, [&] {
-      if (ending_ || quiet_) return ending_;
-      return !displaced_.empty() || (restored_ == 0 ? !to_restore_.empty() : install_written_) ||
-             (restored_by_ && core_->halted()) ||
-             (machine_ != nullptr && !machine_error_.empty() && leadership_) ||
-             (usable() && !machine_placed_ && installed()) ||
-             (usable() && machine_placed_ &&
-              (leadership_ || (!snapshot_calls_.empty() && !taking_snapshot_ && restored_ == 0) ||
-               (installed() && applied_ < apply_to_)));
-    });
-    if (ending_) return;
-    if (!displaced_.empty()) {
-      auto displaced = std::exchange(displaced_, {});
-      lock.unlock();
-      for (const auto& machine : displaced)
-        machine->placed(false);
-      displaced.clear();
-      lock.lock();
-      continue;
-    }
-    // What the disk has not taken will never be in the log's place.
-    if (restored_by_ && core_->halted() && !install_written_) {
-      const auto machine = std::exchange(restored_by_, nullptr);
-      lock.unlock();
-      machine->restored(false);
-      lock.lock();
-      continue;
-    }
-    if (restored_ != 0 && install_written_) {
-      const auto machine = std::exchange(restored_by_, nullptr);
-      const auto index = receipts_.at(restored_)->meta.index;
-      receipts_.erase(std::exchange(restored_, 0));
-      if (machine != nullptr && machine == machine_) {
-        lock.unlock();
-        machine->restored(true);
-        const auto has = machine->applied();
-        lock.lock();
-        if (machine == machine_) machine_has(has, index);
-      } else {
-        machine_placed_ = false; // it takes the file when its turn comes
-        if (machine != nullptr) {
-          lock.unlock();
-          machine->restored(false);
-          lock.lock();
-        }
-      }
-      continue;
-    }
-    if (!to_restore_.empty() && restored_ == 0) {
-      const bool own = receipts_.at(to_restore_.front())->call.has_value();
-      if (own && usable() && machine_placed_ && installed() && applied_ < apply_to_) {
-        apply_some(lock); // first, as somebody here waits for the results
-      } else {
-        restore_received(lock);
-      }
-      continue;
-    }
-    if (!machine_error_.empty()) { // it answers on, and has to know who leads
-      tell_leadership(lock);
-      continue;
-    }
-    if (!machine_placed_ && !place_machine(lock)) continue;
-    tell_leadership(lock);
-    if (!machine_placed_) continue; // another one has come meanwhile
-    if (installed() && applied_ < apply_to_) apply_some(lock);
-    maybe_take_snapshot(lock);
+bool Node::machine_due() const {
+  if (machine_runs_ || quiet_) return false;
+  return !displaced_.empty() || (restored_ == 0 ? !to_restore_.empty() : install_written_) ||
+         (restored_by_ && core_->halted()) ||
+         (machine_ != nullptr && !machine_error_.empty() && leadership_) ||
+         (machine_usable() && !machine_placed_ && installed()) ||
+         (machine_usable() && machine_placed_ &&
+          (leadership_ || (!snapshot_calls_.empty() && !taking_snapshot_ && restored_ == 0) ||
+           (installed() && applied_ < apply_to_)));
+}
+
+/// The next thing that is due.
+void Node::run_machine(std::unique_lock<std::mutex>& lock) {
+  if (!displaced_.empty()) {
+    auto displaced = std::exchange(displaced_, {});
+    lock.unlock();
+    for (const auto& machine : displaced)
+      machine->placed(false);
+    displaced.clear();
+    lock.lock();
+    return;
   }
+  // What the disk has not taken will never be in the log's place.
+  if (restored_by_ && core_->halted() && !install_written_) {
+    const auto machine = std::exchange(restored_by_, nullptr);
+    lock.unlock();
+    machine->restored(false);
+    lock.lock();
+    return;
+  }
+  if (restored_ != 0 && install_written_) {
+    const auto machine = std::exchange(restored_by_, nullptr);
+    const auto index = receipts_.at(restored_)->meta.index;
+    receipts_.erase(std::exchange(restored_, 0));
+    if (machine != nullptr && machine == machine_) {
+      lock.unlock();
+      machine->restored(true);
+      const auto has = machine->applied();
+      lock.lock();
+      if (machine == machine_) machine_has(has, index);
+    } else {
+      machine_placed_ = false; // it takes the file when its turn comes
+      if (machine != nullptr) {
+        lock.unlock();
+        machine->restored(false);
+        lock.lock();
+      }
+    }
+    return;
+  }
+  if (!to_restore_.empty() && restored_ == 0) {
+    const bool own = receipts_.at(to_restore_.front())->call.has_value();
+    if (own && machine_usable() && machine_placed_ && installed() && applied_ < apply_to_) {
+      apply_some(lock); // first, as somebody here waits for the results
+    } else {
+      restore_received(lock);
+    }
+    return;
+  }
+  if (!machine_error_.empty()) { // it answers on, and has to know who leads
+    tell_leadership(lock);
+    return;
+  }
+  if (!machine_placed_ && !place_machine(lock)) return;
+  tell_leadership(lock);
+  if (!machine_placed_) return; // another one has come meanwhile
+  if (installed() && applied_ < apply_to_) apply_some(lock);
+  maybe_take_snapshot(lock);
 }
 
 /// Brings a state machine that has come to where the log can go on from.
@@ -407,7 +403,7 @@ void Node::snapshot_taken(
   {
     const std::lock_guard lock{mutex_};
     taking_snapshot_ = false;
-    machine_work_.notify_one();
+    work_.notify_one();
     if (closed()) return;
     const auto calls = std::exchange(snapshot_calls_, {});
     if (!file && error.empty()) {

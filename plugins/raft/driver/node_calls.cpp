@@ -18,10 +18,19 @@ sy_status Node::add_call(Call call, bool own) {
     const auto id = calls_.add(std::move(call));
     if (!id) return SY_LIMIT;
     new_calls_.push_back(*id);
-    if (std::exchange(home_posted_, true)) return SY_OK;
+    if (new_calls_.size() > 1) return SY_OK;
   }
-  post_home();
+  // The caller's loop is awake, and what else it calls in this turn shares the write.
+  const auto loop = loops_.current();
+  static_cast<void>(loops_.post(loop == SY_NO_LOOP ? kHome : loop, [this] { start_calls(); }));
   return SY_OK;
+}
+
+void Node::start_calls() {
+  turn([this](Core&, Time time, Effects& effects) {
+    for (const auto call : std::exchange(new_calls_, {}))
+      start_call(call, time, effects);
+  });
 }
 
 void Node::start_call(CallId id, Time time, Effects& effects) {
@@ -54,7 +63,7 @@ void Node::start_call(CallId id, Time time, Effects& effects) {
     ends(SY_INTERNAL, "nothing is applied any more: " + machine_error_);
   } else {
     snapshot_calls_.push_back(id);
-    machine_work_.notify_one();
+    work_.notify_one();
   }
 }
 

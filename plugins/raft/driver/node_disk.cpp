@@ -1,4 +1,4 @@
-// The data directory, and the thread that writes to it.
+// The data directory, and writing to it.
 #include <plugins/raft/driver/node.hpp>
 #include <plugins/raft/log/error.hpp>
 #include <plugins/raft/log/posix_disk.hpp>
@@ -80,55 +80,53 @@ void Node::open_core(std::uint64_t commit_index) {
   applied_ = meta.index;
 }
 
+bool Node::write_due() const {
+  return !writing_ && !core_->halted() && (begun_ != wanted_ || log_->has_batch());
+}
+
 /// All that has come while the last batch was written is the next one.
-void Node::write_disk() {
-  std::unique_lock lock{mutex_};
-  for (;;) {
-    disk_work_.wait(lock, [this] { return ending_ || begun_ != wanted_ || log_->has_batch(); });
-    if (ending_ || core_->halted()) return;
-    begun_ = wanted_;
-    const auto upto = begun_;
-    const auto ballot = std::exchange(ballot_to_write_, {});
-    const auto installed = std::exchange(installing_, 0);
-    const auto received = installed != 0 ? receipts_.at(installed)->file : nullptr;
-    const auto outdated = std::exchange(outdated_snapshot_, {});
-    auto batch = log_->take_batch();
-    writing_ = true;
-    lock.unlock();
+void Node::write_batch(std::unique_lock<std::mutex>& lock) {
+  begun_ = wanted_;
+  const auto upto = begun_;
+  const auto ballot = std::exchange(ballot_to_write_, {});
+  const auto install = std::exchange(installing_, 0);
+  const auto received = install != 0 ? receipts_.at(install)->file : nullptr;
+  const auto outdated = std::exchange(outdated_snapshot_, {});
+  auto batch = log_->take_batch();
+  writing_ = true;
+  const bool both = machine_due();
+  lock.unlock();
+  if (both) work_.notify_one();
 
-    boost::system::result<void> done;
-    if (ballot) done = ballots_->save(*ballot);
-    if (done && received) done = received->accept();
-    if (done) done = batch.write(*disk_, settings_.log);
+  boost::system::result<void> done;
+  if (ballot) done = ballots_->save(*ballot);
+  if (done && received) done = received->accept();
+  if (done) done = batch.write(*disk_, settings_.log);
 
-    Effects effects;
-    lock.lock();
-    writing_ = false;
-    if (done) {
-      metrics_.writes.add();
-      log_->written(batch);
-      if (installed != 0) {
-        install_written_ = true;
-        machine_work_.notify_one();
-      }
-      if (!outdated.empty()) {
-        files_.post([this, outdated] { static_cast<void>(disk_->remove(outdated)); });
-      }
-      core_->persisted(upto, now());
-    } else {
-      disk_error_ = "the disk has failed, and this server takes no part any more until it is "
-                    "started again: " +
-                    done.error().message();
-      core_->persist_failed(now());
-      host_.log(SY_LOG_ERROR, disk_error_);
-      machine_work_.notify_one();
+  Effects effects;
+  lock.lock();
+  writing_ = false;
+  if (done) {
+    metrics_.writes.add();
+    log_->written(batch);
+    if (install != 0) install_written_ = true;
+    if (!outdated.empty()) {
+      files_.post([this, outdated] { static_cast<void>(disk_->remove(outdated)); });
     }
-    act(effects);
-    if (refusing_) progress_.notify_all();
-    lock.unlock();
-    after_turn(effects);
-    lock.lock();
+    core_->persisted(upto, now());
+  } else {
+    disk_error_ = "the disk has failed, and this server takes no part any more until it is "
+                  "started again: " +
+                  done.error().message();
+    core_->persist_failed(now());
+    host_.log(SY_LOG_ERROR, disk_error_);
   }
+  act(effects);
+  effects.wakes = 0; // this thread goes on
+  if (refusing_) progress_.notify_all();
+  lock.unlock();
+  after_turn(effects);
+  lock.lock();
 }
 
 } // namespace switchyard::raft

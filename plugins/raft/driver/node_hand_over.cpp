@@ -92,7 +92,7 @@ void Node::go_on() {
   {
     const std::lock_guard lock{mutex_};
     refusing_ = quiet_ = home_posted_ = false;
-    machine_work_.notify_one();
+    work_.notify_one();
   }
   turn([this](Core& core, Time time, Effects& effects) {
     outgoing_.clear();

@@ -25,8 +25,8 @@ void Node::flush(std::uint32_t loop) {
 }
 
 void Node::after_turn(Effects& effects) {
-  if (effects.wakes_disk) disk_work_.notify_one();
-  if (effects.wakes_machine) machine_work_.notify_one();
+  for (int woken = 0; woken < effects.wakes; ++woken)
+    work_.notify_one();
   for (const auto& finished : effects.finished)
     finished.tell();
   for (const auto& text : effects.violations)
@@ -49,7 +49,7 @@ void Node::after_turn(Effects& effects) {
         elsewhere.push_back(loop);
       }
     }
-    rearm = core_->next_deadline() < armed_for_;
+    rearm = std::min(core_->next_deadline(), calls_.next_deadline()) < armed_for_;
   }
   for (const auto loop : elsewhere) {
     static_cast<void>(loops_.post(loop, [this, loop] {
@@ -69,25 +69,20 @@ void Node::after_turn(Effects& effects) {
   }
 }
 
-/// Lets home do a turn soon: calls made meanwhile share it.
+/// Lets home do a turn soon.
 void Node::wake_home() {
   {
     const std::lock_guard lock{mutex_};
     if (home_posted_ || closed()) return;
     home_posted_ = true;
   }
-  post_home();
-}
-
-void Node::post_home() {
   static_cast<void>(loops_.post(kHome, [this] { home_turn(); }));
 }
 
 void Node::home_turn() {
+  start_calls(); // those that have found it quiet
   turn([this](Core& core, Time time, Effects& effects) {
     home_posted_ = false;
-    for (const auto call : std::exchange(new_calls_, {}))
-      start_call(call, time, effects);
     calls_.expire(time, effects.finished);
     if (core.next_deadline() <= time) core.advance(time);
     give_way();
