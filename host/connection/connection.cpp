@@ -25,6 +25,14 @@ namespace {
 // Small slices are gathered into one TLS record; a record holds 16 KiB at most (RFC 8446, 5.1).
 constexpr std::size_t kTlsRecordMax = 16'384;
 
+// Who empties a socket so often without waiting for it comes by a timer.
+constexpr std::uint8_t kPolled = 3;
+constexpr int kPolledLowWater = 32 * 1024;
+
+void set_low_water(int socket, int bytes) {
+  ::setsockopt(socket, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof bytes);
+}
+
 sy_status from_errno() {
   return errno == EAGAIN || errno == EWOULDBLOCK ? SY_AGAIN : SY_CLOSED;
 }
@@ -90,16 +98,29 @@ sy_status Connection::try_read(void* buffer, std::size_t capacity, std::size_t& 
     const auto count = ::recv(descriptor_.native_handle(), buffer, capacity, MSG_DONTWAIT);
     if (count < 0) return from_errno();
     transferred = static_cast<std::size_t>(count);
+    if (transferred < capacity) emptied();
     return SY_OK;
   }
   switch (tls_->read(buffer, capacity, transferred)) {
   case TlsSession::Step::Done:
   case TlsSession::Step::End: return SY_OK;
-  case TlsSession::Step::WantRead: return SY_AGAIN;
+  case TlsSession::Step::WantRead: emptied(); return SY_AGAIN;
   case TlsSession::Step::WantWrite: tls_read_wants_write_ = true; return SY_AGAIN;
   case TlsSession::Step::Failed: break;
   }
   return SY_CLOSED;
+}
+
+// The reactor is woken by every segment, whether anybody waits for it or not: but not below the
+// low-water mark, which a read that does not block ignores.
+void Connection::emptied() {
+  if (!busy() && emptied_ < kPolled && ++emptied_ == kPolled)
+    set_low_water(socket(), kPolledLowWater);
+  if (emptied_ == kPolled) owner_.loop().share_turn(); // nothing comes that it could poll for
+}
+
+void Connection::end_polling() {
+  if (std::exchange(emptied_, 0) == kPolled) set_low_water(socket(), 1);
 }
 
 sy_status Connection::peek(void* buffer, std::size_t capacity, std::size_t& transferred) {
@@ -131,6 +152,7 @@ sy_status Connection::read_some(void* buffer, std::size_t capacity, Done done, v
 }
 
 void Connection::wait_to_read() {
+  end_polling();
   const auto side =
       std::exchange(tls_read_wants_write_, false) ? Descriptor::wait_write : Descriptor::wait_read;
   descriptor_.async_wait(side, [self = Ptr{this}](boost::system::error_code) { self->readable(); });
@@ -247,6 +269,7 @@ sy_status Connection::wait_writable(Done done, void* context) {
 }
 
 void Connection::wait_to_write() {
+  end_polling();
   const auto side = tls_write_wants_read_ ? Descriptor::wait_read : Descriptor::wait_write;
   descriptor_.async_wait(side, [self = Ptr{this}](boost::system::error_code) { self->writable(); });
 }
@@ -368,6 +391,7 @@ sy_status Connection::detach(sy_descriptor& descriptor) {
   if (is_secured()) return SY_UNSUPPORTED;
   if (busy()) return SY_BUSY;
   if (!owner_.hangups().add(id_, descriptor_.native_handle(), slot_, place_)) return SY_LIMIT;
+  end_polling();
   closed_ = true;
   descriptor.descriptor = descriptor_.release();
   descriptor.read_ahead = {};

@@ -33,8 +33,8 @@ public:
   /// The loop whose thread this is; null elsewhere.
   [[nodiscard]] static Loop* current() noexcept;
 
-  /// Says that another thread of this process goes on with what this turn did, or has begun it: the
-  /// loop does not poll after it. On the loop.
+  /// Says that another thread of this process goes on with what this turn did, or has begun it, or
+  /// that a timer brings what follows: the loop does not poll after it. On the loop.
   void share_turn() noexcept { shared_ = true; }
 
   /// Changes how long it polls. On the loop.

@@ -84,6 +84,27 @@ TEST_F(ConnectionTest, SaysAgainUntilBytesAreThere) {
   EXPECT_EQ(byte, 'x');
 }
 
+TEST_F(ConnectionTest, AsksForNoWakeWhileItIsReadWithoutWaiting) {
+  const auto low_water = [this] {
+    int bytes = 0;
+    socklen_t size = sizeof bytes;
+    ::getsockopt(connection->socket(), SOL_SOCKET, SO_RCVLOWAT, &bytes, &size);
+    return bytes;
+  };
+  for (int reads = 1; reads <= 4; ++reads) {
+    ASSERT_EQ(::write(peer, "x", 1), 1);
+    std::array<char, 8> bytes{};
+    std::size_t count = 0;
+    EXPECT_EQ(run([&] { return connection->try_read(bytes.data(), bytes.size(), count); }), SY_OK);
+    EXPECT_EQ(run(low_water) > 1, reads >= 3);
+  }
+  Ended waited;
+  run([&] { EXPECT_EQ(connection->wait_readable(&Ended::done, &waited), SY_OK); });
+  EXPECT_EQ(run(low_water), 1);
+  ASSERT_EQ(::write(peer, "x", 1), 1);
+  EXPECT_EQ(waited.wait(), (Answer{SY_OK, 0}));
+}
+
 TEST_F(ConnectionTest, IsNotOpenedWhenTheKernelCannotWatchOneMore) {
   ConnectionLimit limit{10, 10};
   auto place = limit.try_acquire(boost::asio::ip::make_address("192.0.2.1"));
