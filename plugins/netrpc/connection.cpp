@@ -20,7 +20,10 @@ constexpr int kWritesMax = 16;
 } // namespace
 
 Connection::Connection(Loop& loop, sy_connection* connection)
-    : loop_{loop}, connection_{connection}, overdue_{&Connection::overdue, this} {
+    : loop_{loop},
+      connection_{connection},
+      overdue_{&Connection::overdue, this},
+      pause_{&Connection::pause_over, this} {
   sy_connection_info info{};
   info.struct_size = sizeof info;
   if (connection->api->describe(connection, &info) == SY_OK) {
@@ -32,6 +35,7 @@ Connection::Connection(Loop& loop, sy_connection* connection)
 
 Connection::~Connection() {
   loop_.deadlines.disarm(overdue_);
+  loop_.deadlines.disarm(pause_);
   if (connection_ != nullptr)
     connection_->api->close(connection_, end_.value_or(SY_CLOSE_INTERNAL));
   loop_.count.publish();
@@ -163,8 +167,17 @@ bool Connection::may_read() const {
   return finish_ || takes_input();
 }
 
+void Connection::pause() {
+  if (const auto time = pause_after_read(); time > time.zero())
+    loop_.deadlines.arm_after(pause_, time);
+}
+
+void Connection::pause_over(void* self) {
+  readable(self, SY_OK, 0);
+}
+
 void Connection::wait_to_read() {
-  if (waiting_to_read_ || !may_read()) return;
+  if (waiting_to_read_ || pause_.armed() || !may_read()) return;
   const auto status = connection_->api->wait_readable(connection_, &Connection::readable, this);
   if (status != SY_OK) return lose(status);
   waiting_to_read_ = true;
@@ -195,6 +208,7 @@ void Connection::read() {
     filled += count;
     const auto more = status == SY_OK && (tls_ ? count > 0 : count == room.size());
     if (more && filled < scratch.size()) continue;
+    if (!more && filled > 0) pause();
     hand_on();
     if (more) continue;
     if (status != SY_OK && status != SY_AGAIN) return lose(status);

@@ -81,6 +81,9 @@ protected:
   /// False while so much waits, to be written or to be worked on, that nothing should be read.
   [[nodiscard]] virtual bool takes_input() const { return queued() < kQueuedBytesMax; }
 
+  /// A read has taken all that had come: how long more is to gather before the next.
+  [[nodiscard]] virtual std::chrono::nanoseconds pause_after_read() { return {}; }
+
   // What it may ask for.
 
   /// Ends at the end of the turn, without a further byte.
@@ -110,9 +113,11 @@ private:
   static void readable(void* self, sy_status status, std::size_t transferred);
   static void written(void* self, sy_status status, std::size_t transferred);
   static void overdue(void* self);
+  static void pause_over(void* self);
 
   [[nodiscard]] bool may_read() const;
   void read();
+  void pause();
   void wait_to_read();
   void flush();
   void write();
@@ -127,6 +132,7 @@ private:
   bool tls_ = false;
   std::vector<std::byte> writing_; ///< belongs to the host until written()
   Deadline overdue_;               ///< of writing_, or of the peer's goodbye
+  Deadline pause_;                 ///< until then nothing is read
   bool waiting_to_read_ = false;
   bool turn_deferred_ = false;
   bool has_heir_ = false;

@@ -131,6 +131,7 @@ void MultiConnection::on_data(std::uint32_t id, std::span<const std::byte> bytes
   const auto stream = find(id);
   if (stream == streams_.end()) return;
   if (stream->conversation) {
+    pace_.heard(stream->mark);
     stream->conversation->receive(bytes);
     return close_if_over(id);
   }
@@ -179,6 +180,10 @@ bool MultiConnection::takes_input() const {
   if (YamuxConnection::takes_input()) return true;
   return held_input_ < kHeldInputMax &&
          output().size() < loop().yamux_limits.output_bytes_max + kFramesMax;
+}
+
+std::chrono::nanoseconds MultiConnection::pause_after_read() {
+  return pace_.after_read(loop().deadlines.now(), conversations_);
 }
 
 void MultiConnection::hold(std::ptrdiff_t input, std::ptrdiff_t output) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <plugins/netrpc/conversation.hpp>
+#include <plugins/netrpc/read_pace.hpp>
 #include <plugins/netrpc/yamux_connection.hpp>
 
 namespace switchyard::netrpc {
@@ -18,6 +19,7 @@ private:
   struct Stream {
     std::uint32_t id;
     std::uint32_t dropped = 0; ///< bytes that came after that
+    ReadPace::Mark mark = 0;
     std::unique_ptr<Conversation> conversation{};
   };
 
@@ -30,6 +32,7 @@ private:
   void drain_without_heir() override;
   void make_progress() override;
   [[nodiscard]] bool takes_input() const override;
+  [[nodiscard]] std::chrono::nanoseconds pause_after_read() override;
 
   // yamux::Events
   void on_open(std::uint32_t id) override;
@@ -79,6 +82,7 @@ private:
 
   std::vector<Stream> streams_; ///< ascending ids; the same as the session's
   std::uint32_t conversations_ = 0;
+  ReadPace pace_;
   Deadline farewell_;      ///< of the peer's answer to it, then of what it sent before
   bool draining_ = false;  ///< the peer knows: a stream is used no second time
   bool prolonged_ = false; ///< the farewell is over, but it may still come to rest

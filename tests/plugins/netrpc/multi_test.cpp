@@ -43,6 +43,29 @@ TEST_F(NetrpcMulti, ServesEachStreamInItsOrderAndNoneWaitsForAnother) {
   EXPECT_EQ(client.receive(first, answers.size()), answers);
 }
 
+TEST_F(NetrpcMulti, LetsRequestsGatherWhileManyStreamsAreBusy) {
+  constexpr std::uint64_t kMillisecond = 1'000'000;
+  Endpoint slow;
+  offer("Slow.Get", slow);
+  auto client = dial();
+  const auto ping = [&] {
+    EXPECT_EQ(
+        client.receive(client.open(request(1, "Status.Ping")), 40), response(1, "Status.Ping"));
+  };
+  for (int stream = 0; stream < 64; ++stream)
+    ping();
+  advance(8 * kMillisecond);
+  client.send(1, request(2, "Status.Ping"));
+  EXPECT_EQ(client.receive(1, 40), response(2, "Status.Ping"));
+  client.send(1, request(3, "Slow.Get"));
+  settle();
+  EXPECT_EQ(slow.waiting(), 0U);
+  advance(kMillisecond);
+  reply(slow.take(), "\x80");
+  advance(20 * kMillisecond);
+  ping();
+}
+
 TEST_F(NetrpcMulti, IsNotHeldUpByAStreamWithoutAByte) {
   auto client = dial();
   const auto silent = client.open();
