@@ -19,6 +19,7 @@ const Key kApplied{Table::Meta, "applied"};
 
 constexpr std::size_t kWriteBufferBytes = 16U << 20;
 constexpr std::size_t kBlockCacheBytes = 8U << 20;
+constexpr std::size_t kRowCacheBytes = 2U << 20; // for what is read again and again
 constexpr int kOpenFilesMax = 256;
 
 rocksdb::Slice slice(std::string_view bytes) {
@@ -85,6 +86,7 @@ rocksdb::Options options_of(std::shared_ptr<rocksdb::EventListener> listener) {
   options.max_log_file_size = 1U << 20;
   options.info_log_level = rocksdb::WARN_LEVEL;
   options.listeners.push_back(std::move(listener));
+  options.row_cache = rocksdb::NewLRUCache(kRowCacheBytes);
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = rocksdb::NewLRUCache(kBlockCacheBytes);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
