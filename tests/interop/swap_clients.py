@@ -29,11 +29,28 @@ PROTO = ROOT / "tests/peer/grpc_echo/echo.proto"
 IN_FLIGHT = 16
 STREAM_MS = 500
 SWAPS = 2000 if SOAK else 50  # half of them of each
-QUIET = 10 if SOAK else 3  # seconds of calls before the first swap
+WARM_UP = 10 if SOAK else 3
+QUIET = 60 if SOAK else 3  # seconds of calls before the first swap
 SETTLED = 10  # swaps after which nothing grows any more
 # Threads that gRPC keeps for the process and not for a plugin; it starts and ends them as it likes.
 GRPC_THREADS = ("grpc_", "default-exec", "resolver-exec", "event_engine", "timer_manager")
 LIMIT = 60
+LATE = 20  # ms beyond the p99.9 at rest
+
+
+class Latencies:
+    """Of a client's account, in ms."""
+
+    def __init__(self, account):
+        self.counts = sorted((int(tenths) / 10, calls) for tenths, calls in account["took"].items())
+        self.calls = self.above(-1)
+        self.p999 = next(ms for ms, _ in self.counts if self.above(ms) <= self.calls / 1000)
+
+    def above(self, limit):
+        return sum(calls for ms, calls in self.counts if ms > limit)
+
+    def beside(self, rest):
+        return f"{self.calls} calls, p99.9 {self.p999} ms, worst {self.counts[-1][0]} ms, {self.above(rest.p999 + LATE)} late"
 
 
 class Client:
@@ -131,7 +148,7 @@ class SwapUnderForeignClients(unittest.TestCase):
 
     def test_no_call_fails(self):
         self.start_clients()
-        time.sleep(QUIET)
+        time.sleep(WARM_UP)
         for client in self.clients.values():
             client.account()  # what it took to begin is nobody's measure
         time.sleep(QUIET)
@@ -150,13 +167,11 @@ class SwapUnderForeignClients(unittest.TestCase):
 
         for name, client in self.clients.items():
             account = client.end()
-            print(
-                f"{name}: {account['calls']} calls, worst {account['worst_ms']:.1f} ms, p99.9 {account['p999_ms']:.1f} ms; "
-                f"before {quiet[name]['calls']} calls, worst {quiet[name]['worst_ms']:.1f} ms, p99.9 {quiet[name]['p999_ms']:.1f} ms"
-            )
+            rest, swapped = Latencies(quiet[name]), Latencies(account)
+            print(f"{name}: {swapped.beside(rest)}; at rest {rest.beside(rest)}")
             for seen in (quiet[name], account):
                 self.assertEqual(seen["errors"], [], name)
-            self.assertGreater(account["calls"], SWAPS, name)
+            self.assertGreater(swapped.calls, SWAPS, name)
         grown = (memory_after - memory) / (SWAPS - SETTLED)
         print(
             f"{SWAPS} swaps: flip {statistics.median(flips)} us, at most {max(flips)} us; {grown:.1f} KiB a swap; "

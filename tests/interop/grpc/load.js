@@ -12,16 +12,19 @@ const BETWEEN_WORDS = 20; // ms
 const ERRORS_MAX = 20;
 
 const client = new Echo(address, grpc.credentials.createInsecure());
-let took = [];
+let took = {};
 let errors = [];
 let over = false;
 
 function report() {
-  took.sort((a, b) => a - b);
-  const at = (share) => (took.length ? took[Math.floor(share * (took.length - 1))] : 0);
-  console.log(JSON.stringify({ calls: took.length, errors, p999_ms: at(0.999), worst_ms: at(1) }));
-  took = [];
+  console.log(JSON.stringify({ errors, took }));
+  took = {};
   errors = [];
+}
+
+function count(ms) {
+  const tenths = Math.floor(ms * 10);
+  took[tenths] = (took[tenths] ?? 0) + 1;
 }
 
 function wrong(text) {
@@ -43,7 +46,7 @@ async function place(number) {
     const begun = performance.now();
     try {
       if (!(await unary(payload)).payload.equals(payload)) wrong('unary: another answer');
-      else took.push(performance.now() - begun);
+      else count(performance.now() - begun);
     } catch (error) {
       wrong(`unary: ${error.message}`);
     }

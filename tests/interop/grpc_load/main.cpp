@@ -7,8 +7,10 @@
 // STREAM_MS. Checks every answer. On each line of its standard input, and at the end, prints what
 // it saw since the one before as a line of JSON:
 //
-//   {"calls": 1, "errors": ["…"], "p999_ms": 1.0, "worst_ms": 1.0}        of the unary calls; the
-//   chats' errors as well
+//   {"errors": ["…"], "took": {"12": 3}}
+//
+// Three unary calls took twelve tenths of a millisecond; the errors are the chats' as well. Counts,
+// for a list of millions holds calls up when it grows and when it is sorted.
 #include <grpcpp/alarm.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
@@ -20,6 +22,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -41,7 +44,7 @@ class Account {
 public:
   void call(Milliseconds took) {
     const std::lock_guard lock{mutex_};
-    took_.push_back(took.count());
+    ++took_[static_cast<long>(took.count() * 10)];
   }
 
   void error(std::string text) {
@@ -51,19 +54,16 @@ public:
 
   void report() {
     const std::lock_guard lock{mutex_};
-    std::ranges::sort(took_);
-    const auto at = [this](double share) {
-      return took_.empty()
-                 ? 0
-                 : took_[static_cast<std::size_t>(share * static_cast<double>(took_.size() - 1))];
-    };
-    std::printf("{\"calls\": %zu, \"errors\": [", took_.size());
+    std::printf("{\"errors\": [");
     for (const char* comma = ""; auto& text : errors_) {
       std::ranges::replace_if(
           text, [](char c) { return c == '"' || c == '\\' || c < ' '; }, '\'');
       std::printf("%s\"%s\"", std::exchange(comma, ", "), text.c_str());
     }
-    std::printf("], \"p999_ms\": %.3f, \"worst_ms\": %.3f}\n", at(0.999), at(1));
+    std::printf("], \"took\": {");
+    for (const char* comma = ""; const auto& [tenths, calls] : took_)
+      std::printf("%s\"%ld\": %ld", std::exchange(comma, ", "), tenths, calls);
+    std::puts("}}");
     std::fflush(stdout);
     took_.clear();
     errors_.clear();
@@ -71,7 +71,7 @@ public:
 
 private:
   std::mutex mutex_;
-  std::vector<double> took_;
+  std::map<long, long> took_;
   std::vector<std::string> errors_;
 };
 

@@ -9,7 +9,6 @@ import (
 	"log"
 	"net"
 	"os"
-	"sort"
 	"sync"
 	"time"
 
@@ -23,7 +22,7 @@ const errorsMax = 20
 // account is what has been seen since the last report.
 type account struct {
 	mutex    sync.Mutex
-	took     []time.Duration
+	took     map[int64]int // calls, by tenths of a millisecond
 	errors   []string
 	sessions int
 }
@@ -32,7 +31,7 @@ func (a *account) call(took time.Duration, err error) {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
 	if err == nil {
-		a.took = append(a.took, took)
+		a.took[took.Microseconds()/100]++
 	} else if len(a.errors) < errorsMax {
 		a.errors = append(a.errors, err.Error())
 	}
@@ -41,18 +40,10 @@ func (a *account) call(took time.Duration, err error) {
 func (a *account) report() {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
-	sort.Slice(a.took, func(i, j int) bool { return a.took[i] < a.took[j] })
-	at := func(share float64) float64 {
-		if len(a.took) == 0 {
-			return 0
-		}
-		return a.took[int(share*float64(len(a.took)-1))].Seconds() * 1000
-	}
 	json.NewEncoder(os.Stdout).Encode(map[string]interface{}{
-		"calls": len(a.took), "errors": append([]string{}, a.errors...), "sessions": a.sessions,
-		"p999_ms": at(0.999), "worst_ms": at(1),
+		"took": a.took, "errors": append([]string{}, a.errors...), "sessions": a.sessions,
 	})
-	a.took, a.errors, a.sessions = nil, nil, 0
+	a.took, a.errors, a.sessions = map[int64]int{}, nil, 0
 }
 
 // sessions gives streams of one yamux session, and of a new one once the server has said GoAway.
@@ -98,7 +89,7 @@ func closeWhenEmpty(session *yamux.Session) {
 // carryLoad keeps inFlight calls under way, each in a stream of its own, until standard input ends. On
 // each line of it, and at the end, it prints what it saw since the one before as a line of JSON.
 func carryLoad(inFlight int) {
-	seen := &account{}
+	seen := &account{took: map[int64]int{}}
 	streams := &sessions{account: seen}
 	over := make(chan struct{})
 	var running sync.WaitGroup
