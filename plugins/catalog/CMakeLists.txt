@@ -1,3 +1,4 @@
+find_package(OpenSSL REQUIRED)
 find_package(RocksDB REQUIRED)
 
 # What commands make of the state: it knows nothing of calls, threads or other servers.
@@ -25,7 +26,7 @@ add_library(plugin_catalog STATIC
   endpoints/catalog.cpp endpoints/config_entries.cpp endpoints/coordinates.cpp endpoints/disabled.cpp
   endpoints/health.cpp endpoints/gateways.cpp endpoints/instances.cpp endpoints/internal.cpp endpoints/kvs.cpp endpoints/operator.cpp
   endpoints/prepared_queries.cpp endpoints/registration.cpp endpoints/service_rules.cpp endpoints/sessions.cpp endpoints/status.cpp
-  endpoints/txn.cpp
+  endpoints/events.cpp endpoints/federation_states.cpp endpoints/intentions.cpp endpoints/txn.cpp
   grpc/dataplane.cpp grpc/dns.cpp grpc/health_view.cpp grpc/names.cpp
   grpc/server_discovery.cpp grpc/streams.cpp grpc/subscription.cpp
   interface/observers.cpp
@@ -36,7 +37,7 @@ target_compile_options(plugin_catalog PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-
 target_link_libraries(plugin_catalog
   PUBLIC switchyard::plugin_catalog_state switchyard::proto_consul_message switchyard::proto_dns switchyard::proto_netrpc
     switchyard::proto_settings switchyard::proto_sniff switchyard::proto_subscribe
-  PRIVATE switchyard::proto_dataplane switchyard::proto_dns_service switchyard::proto_serverdiscovery switchyard_warnings)
+  PRIVATE OpenSSL::Crypto switchyard::proto_dataplane switchyard::proto_dns_service switchyard::proto_serverdiscovery switchyard_warnings)
 set(schemas ${PROJECT_SOURCE_DIR}/proto/public)
 foreach(schema dataplane dns serverdiscovery)
   switchyard_descriptor_set(plugin_catalog ${schemas}/consul/${schema}.proto NAME consul_${schema} IMPORTS ${schemas})

@@ -23,6 +23,7 @@ Config parse_config(std::string_view json) {
     table.refuse("serf_health", "\"assumed\" or \"none\"");
   table.read("grpc_port", config.grpc_port, 1, 65'535);
   table.read("grpc_tls_port", config.grpc_tls_port, 1, 65'535);
+  table.read("gossip_rpc_port", config.gossip_rpc_port, 1, 65'535);
   table.read("query_threads", config.query_threads, 1, 64);
   if (const auto problem = table.finish()) throw Failure{SY_INVALID, *problem};
   return config;

@@ -33,6 +33,9 @@ struct Config {
   std::uint32_t grpc_port = 0;
   std::uint32_t grpc_tls_port = 0;
 
+  /// Port of 127.0.0.1 at which whoever plays this server's gossip takes events; 0: nobody does.
+  std::uint32_t gossip_rpc_port = 0;
+
   /// Threads that read what is long.
   std::uint32_t query_threads = 2;
 };

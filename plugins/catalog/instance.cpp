@@ -20,6 +20,9 @@ Instance::Instance(Host host, std::string_view config)
   add_internal(endpoints_);
   add_operator(endpoints_);
   add_disabled(endpoints_);
+  add_events(endpoints_, server_.config());
+  add_intentions(endpoints_);
+  add_federation_states(endpoints_);
   add_txn(endpoints_);
   add_config_entries(endpoints_);
   add_prepared_queries(endpoints_);

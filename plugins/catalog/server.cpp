@@ -4,6 +4,7 @@
 #include <plugins/catalog/server.hpp>
 #include <plugins/catalog/state/autopilot.hpp>
 #include <plugins/catalog/state/checks.hpp>
+#include <plugins/catalog/state/federation_states.hpp>
 #include <plugins/catalog/state/kvs.hpp>
 #include <plugins/catalog/state/nodes.hpp>
 #include <plugins/catalog/state/services.hpp>
@@ -11,6 +12,7 @@
 #include <plugins/catalog/state/uuid.hpp>
 #include <proto/consul/session.hpp>
 #include <proto/consul/state_record.hpp>
+#include <proto/consul/time.hpp>
 
 #include <algorithm>
 #include <charconv>
@@ -90,11 +92,11 @@ Server::Server(const Host& host, Config config)
             return machine ? machine->applied() : 0;
           },
           [this](std::uint64_t index) { reap_tombstones(index); }},
+      remote_{host, outstanding_},
       peers_{
-          host,
           raft_,
           workers_,
-          outstanding_,
+          remote_,
           [this] {
             const auto machine = this->machine();
             const auto set = machine ? autopilot::get(*machine->snapshot()) : std::nullopt;
@@ -251,6 +253,7 @@ void Server::begin_to_lead() {
       for (const auto& session : sessions::list(*state))
         session_timers_.restart(session.id, session.ttl);
       if (!looks_after_sessions_.exchange(true)) look_after_sessions();
+      record_datacenter(*state);
       configure_autopilot(*state);
       observers_.lead(true);
       if (!leadership_.leader().here) observers_.lead(false); // it was lost meanwhile
@@ -281,6 +284,16 @@ void Server::configure_autopilot(const Snapshot& state) {
   request.datacenter = config_.datacenter;
   request.config = autopilot::defaults();
   propose(command(CommandType::Autopilot, request));
+}
+
+/// Without mesh gateways: none leads another datacenter to these servers.
+void Server::record_datacenter(const Snapshot& state) {
+  if (federation_states::get(state, config_.datacenter)) return;
+  consul::FederationStateRequest request;
+  request.datacenter = request.state.datacenter = config_.datacenter;
+  request.op = "upsert";
+  request.state.updated_at = consul::time_of(std::chrono::system_clock::now());
+  propose(command(CommandType::FederationState, request));
 }
 
 /// As the service "consul" of a node that lives: what Consul's leader makes of a member of gossip.

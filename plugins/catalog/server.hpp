@@ -90,6 +90,8 @@ public:
 
   [[nodiscard]] const Peers& peers() const noexcept { return peers_; }
 
+  [[nodiscard]] const RemoteCalls& remote() const noexcept { return remote_; }
+
   [[nodiscard]] Router& router() noexcept { return router_; }
 
   [[nodiscard]] HeldCalls& held_calls() noexcept { return held_calls_; }
@@ -114,6 +116,7 @@ private:
   void begin_to_lead();
   void look_after_sessions();
   void configure_autopilot(const Snapshot& state);
+  void record_datacenter(const Snapshot& state);
   void register_peer(const consul::ServerHealth& peer);
   void expire(const std::string& session);
   void reap_tombstones(std::uint64_t index);
@@ -130,6 +133,7 @@ private:
   SessionTimers session_timers_;
   CoordinateUpdates coordinate_updates_;
   TombstoneTimer tombstone_timer_;
+  const RemoteCalls remote_;
   Peers peers_;
   Router router_;
   HeldCalls held_calls_;

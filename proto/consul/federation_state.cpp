@@ -26,4 +26,10 @@ Structure FederationStateRequest::structure() {
   return kFields;
 }
 
+Structure IndexedFederationStates::structure() {
+  using S = IndexedFederationStates;
+  static constexpr auto kFields = fields(std::array{field<S, &S::states>("States")}, kQueryMeta<S>);
+  return kFields;
+}
+
 } // namespace switchyard::consul

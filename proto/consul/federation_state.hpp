@@ -27,4 +27,11 @@ struct FederationStateRequest : WriteRequest {
   friend bool operator==(const FederationStateRequest&, const FederationStateRequest&) = default;
 };
 
+struct IndexedFederationStates : QueryMeta {
+  List<FederationState> states;
+
+  static Structure structure();
+  friend bool operator==(const IndexedFederationStates&, const IndexedFederationStates&) = default;
+};
+
 } // namespace switchyard::consul

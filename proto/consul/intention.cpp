@@ -37,4 +37,61 @@ Structure IntentionRequest::structure() {
   return kFields;
 }
 
+Structure IntentionMatchEntry::structure() {
+  using S = IntentionMatchEntry;
+  static constexpr auto kFields =
+      fields(std::array{field<S, &S::ns>("Namespace"), field<S, &S::name>("Name")});
+  return kFields;
+}
+
+Structure IntentionQueryMatch::structure() {
+  using S = IntentionQueryMatch;
+  static constexpr auto kFields =
+      fields(std::array{field<S, &S::type>("Type"), field<S, &S::entries>("Entries")});
+  return kFields;
+}
+
+Structure IntentionQueryCheck::structure() {
+  using S = IntentionQueryCheck;
+  static constexpr auto kFields = fields(std::array{
+      field<S, &S::source_ns>("SourceNS"),
+      field<S, &S::source_name>("SourceName"),
+      field<S, &S::destination_ns>("DestinationNS"),
+      field<S, &S::destination_name>("DestinationName"),
+      field<S, &S::source_type>("SourceType")});
+  return kFields;
+}
+
+Structure IntentionQueryRequest::structure() {
+  using S = IntentionQueryRequest;
+  static constexpr auto kFields = fields(
+      std::array{
+          field<S, &S::datacenter>("Datacenter"),
+          field<S, &S::intention_id>("IntentionID"),
+          field<S, &S::match>("Match"),
+          field<S, &S::check>("Check")},
+      kQueryOptions<S>);
+  return kFields;
+}
+
+Structure IndexedIntentions::structure() {
+  using S = IndexedIntentions;
+  static constexpr auto kFields =
+      fields(std::array{field<S, &S::intentions>("Intentions")}, kQueryMeta<S>);
+  return kFields;
+}
+
+Structure IndexedIntentionMatches::structure() {
+  using S = IndexedIntentionMatches;
+  static constexpr auto kFields =
+      fields(std::array{field<S, &S::matches>("Matches")}, kQueryMeta<S>);
+  return kFields;
+}
+
+Structure IntentionQueryCheckResponse::structure() {
+  using S = IntentionQueryCheckResponse;
+  static constexpr auto kFields = fields(std::array{field<S, &S::allowed>("Allowed")});
+  return kFields;
+}
+
 } // namespace switchyard::consul

@@ -38,4 +38,64 @@ struct IntentionRequest : WriteRequest {
   friend bool operator==(const IntentionRequest&, const IntentionRequest&) = default;
 };
 
+struct IntentionMatchEntry {
+  std::string ns;
+  std::string name;
+
+  static Structure structure();
+  friend bool operator==(const IntentionMatchEntry&, const IntentionMatchEntry&) = default;
+};
+
+struct IntentionQueryMatch {
+  std::string type; ///< "source" or "destination": the side that the entries name
+  List<IntentionMatchEntry> entries;
+
+  static Structure structure();
+  friend bool operator==(const IntentionQueryMatch&, const IntentionQueryMatch&) = default;
+};
+
+struct IntentionQueryCheck {
+  std::string source_ns;
+  std::string source_name;
+  std::string destination_ns;
+  std::string destination_name;
+  std::string source_type;
+
+  static Structure structure();
+  friend bool operator==(const IntentionQueryCheck&, const IntentionQueryCheck&) = default;
+};
+
+/// Intention.Get, Match and Check: each looks at its own field.
+struct IntentionQueryRequest : QueryOptions {
+  std::string datacenter;
+  std::string intention_id;
+  std::optional<IntentionQueryMatch> match;
+  std::optional<IntentionQueryCheck> check;
+
+  static Structure structure();
+  friend bool operator==(const IntentionQueryRequest&, const IntentionQueryRequest&) = default;
+};
+
+struct IndexedIntentions : QueryMeta {
+  List<Intention> intentions;
+
+  static Structure structure();
+  friend bool operator==(const IndexedIntentions&, const IndexedIntentions&) = default;
+};
+
+struct IndexedIntentionMatches : QueryMeta {
+  List<List<Intention>> matches; ///< one list an entry
+
+  static Structure structure();
+  friend bool operator==(const IndexedIntentionMatches&, const IndexedIntentionMatches&) = default;
+};
+
+struct IntentionQueryCheckResponse {
+  bool allowed = false;
+
+  static Structure structure();
+  friend bool
+  operator==(const IntentionQueryCheckResponse&, const IntentionQueryCheckResponse&) = default;
+};
+
 } // namespace switchyard::consul

@@ -54,7 +54,7 @@ add_dependencies(smoke raft raft_kv raft_crash_in_probe raft_refuses raft_hangs 
 set_property(TEST interop:raft_swap APPEND PROPERTY ENVIRONMENT INTEROP_RAFT_VERSIONS=${versions})
 
 # Consul's client agent with one server of ours behind it, and with three that fail; in a soak all of it with three, and with Consul's own.
-switchyard_go(agent/serfad SOURCES main.go)
+switchyard_go(agent/serfad SOURCES events.go main.go)
 add_test(NAME interop:agent COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --verbose)
 add_test(NAME interop:agent_faults COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --servers 3 --only faults,swaps --verbose)
 add_test(NAME interop:agent_cluster COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --servers 3 --soak --verbose)
@@ -91,6 +91,7 @@ set_tests_properties(interop:catalog_mixed PROPERTIES LABELS "interop;beside" TI
 add_test(NAME interop:dialogues COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/dialogues.py)
 add_test(NAME interop:rpc_replay COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/rpc_replay.py)
 set_tests_properties(interop:catalog_agents interop:catalog_peers interop:catalog_sessions interop:dialogues interop:rpc_replay PROPERTIES LABELS "interop;beside" TIMEOUT 300 ENVIRONMENT "${environment}")
+set_property(TEST interop:rpc_replay APPEND PROPERTY ENVIRONMENT INTEROP_SERFAD=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_serfad)
 
 # python3-grpcio is in Debian's python3, whatever other one comes first; npm brings the rest at the first run.
 find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH)

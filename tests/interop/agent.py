@@ -20,7 +20,7 @@ from stage import SOAK, Stage
 
 GROUPS = """
 members kv txn blocking sessions lock watch services anti_entropy catalog health prepared_queries config_entries
-coordinates dns operators snapshot swaps
+intentions events coordinates dns operators snapshot swaps
 """.split()
 OF_THREE = ["faults"]  # by name only, and with --servers 3
 

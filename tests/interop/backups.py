@@ -2,8 +2,7 @@
 
 import socket
 
-import rpc_replay
-from speaker import pack
+from speaker import decode, pack
 
 LIMIT = 60
 SAVE, RESTORE = 0, 1
@@ -21,5 +20,5 @@ def ask(address, body=b"", **request):
         connection.sendall(b"\x05" + pack(request) + body)
         connection.shutdown(socket.SHUT_WR)
         said = b"".join(iter(lambda: connection.recv(1 << 16), b""))
-    answer, end = rpc_replay.decode(said)
+    answer, end = decode(said)
     return answer, said[end:]

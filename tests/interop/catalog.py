@@ -91,8 +91,8 @@ class Catalog(Clustered):
     def test_what_is_not_here_cannot_be_found(self):
         (member,) = self.cluster(1)
         missing = {
-            "method": ["Catalog.GatewayServices", "Internal.GatewayServiceDump"],
-            "service": ["AutoConfig.InitialConfiguration", "AutoEncrypt.Sign", "FederationState.Get", "FederationState.List"],
+            "method": ["Catalog.GatewayServices", "Internal.GatewayServiceDump", "FederationState.Get"],
+            "service": ["AutoConfig.InitialConfiguration", "AutoEncrypt.Sign"],
         }
         for what, methods in missing.items():
             for method in methods:

@@ -35,6 +35,15 @@ class Agents(unittest.TestCase):
         checks = self.ask("Health.NodeChecks", OPTIONS | {"Node": "n1"})["HealthChecks"]
         return {check["CheckID"]: check["Status"] for check in checks}
 
+    def test_an_event_that_no_gossip_takes_is_refused(self):
+        event = pack({"Datacenter": "dc1", "Name": "deploy"})
+        self.assertIn("has no gossip_rpc_port", self.speaker.call("Internal.EventFire", event)[0])
+        [port] = stage.free_ports("127.0.0.1", 1)
+        with tempfile.TemporaryDirectory() as scratch, rpc_replay.ours(scratch, gossip_rpc_port=port) as server:
+            speaker = Speaker(server.address)
+            self.addCleanup(speaker.close)
+            self.assertIn(f"does not answer at 127.0.0.1:{port}", speaker.call("Internal.EventFire", event)[0])
+
     def test_two_machines_do_not_share_a_name(self):
         self.register(FIRST)
         error, _ = self.speaker.call("Catalog.Register", pack(HERE | {"ID": SECOND, "Node": "n1", "Address": "10.0.0.2"}))

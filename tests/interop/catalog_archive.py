@@ -21,10 +21,9 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "dialogues"))
 from catalog_nodes import LIMIT, Clustered  # first: it says where the others are
 from backups import RESTORE, ask, split
 import consul
-import rpc_replay
 from raft_nodes import until
 from server import ROOT, command
-from speaker import Speaker, pack
+from speaker import Speaker, decode, pack
 
 VALUE = bytes(range(256)) * 2000
 
@@ -41,11 +40,11 @@ def files(archive):
 
 def keys(state):
     """{key: value} of a state."""
-    _, at = rpc_replay.decode(state)
+    _, at = decode(state)
     found = {}
     while at < len(state):
         kind = state[at]
-        record, at = rpc_replay.decode(state, at + 1)
+        record, at = decode(state, at + 1)
         if kind == 2:
             found[record["Key"].decode()] = record["Value"]
     return found

@@ -20,10 +20,9 @@ import stage  # first: it says where the others are
 import catalog_archive
 import consul
 import dialogues
-import rpc_replay
 from process import Process
 from server import Server, command
-from speaker import OPTIONS, Inside, Speaker, pack
+from speaker import OPTIONS, Inside, Speaker, decode, pack
 from stage import IP, until
 
 THEIRS = {
@@ -85,9 +84,9 @@ class Member:
         if answer["Error"]:
             raise AssertionError(f"{self.name}: {answer['Error']}")
         state = catalog_archive.files(archive)["state.bin"]
-        records, at = collections.Counter(), rpc_replay.decode(state)[1]
+        records, at = collections.Counter(), decode(state)[1]
         while at < len(state):
-            kind, (record, at) = state[at], rpc_replay.decode(state, at + 1)
+            kind, (record, at) = state[at], decode(state, at + 1)
             if kind == CONFIG_ENTRY:
                 record = dialogues.unwrapped(record)
             records[kind, repr(sorted(leaves(record)))] += 1

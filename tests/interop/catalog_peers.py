@@ -11,7 +11,7 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent / folder) for folder
 import stage  # first: it says where the others are
 import rpc_replay
 import wire
-from speaker import OPTIONS, SOURCE, Inside, Speaker, pack
+from speaker import OPTIONS, SOURCE, Connection, Inside, Speaker, objects, pack
 
 HEALTH = OPTIONS | {
     "Connect": False, "Datacenter": "dc1", "Ingress": False, "NodeMetaFilters": None, "ServiceAddress": "", "ServiceName": "web", "ServiceTag": "",
@@ -47,7 +47,7 @@ class Peers(unittest.TestCase):
         self.assertEqual(self.ports(east), [(81, b"east", b"east")])
         self.assertEqual(self.ask("Health.ServiceNodes", HEALTH | {"PeerName": "west"})["Nodes"], None)
 
-        waiting = rpc_replay.Connection(self.server.address)
+        waiting = Connection(self.server.address)
         self.addCleanup(waiting.socket.close)
         waiting.send(wire.request(1, "Health.ServiceNodes", pack(HEALTH | {"PeerName": "east", "MinQueryIndex": east["Index"]})))
         self.register(82)
@@ -69,7 +69,7 @@ class Peers(unittest.TestCase):
         self.assertEqual(self.export("web", Peer="east"), "")
         self.assertEqual(self.export("", Peer="west"), "Services[0]: service name cannot be empty")
         answer = self.ask("ConfigEntry.Get", OPTIONS | {"Datacenter": "dc1", "Kind": "exported-services", "Name": "default"})
-        kind, entry, _ = rpc_replay.objects(answer)
+        kind, entry, _ = objects(answer)
         [service] = entry["Services"]
         self.assertEqual((kind, service["Name"], [each["Peer"] for each in service["Consumers"]]), (b"exported-services", b"web", [b"east"]))
 

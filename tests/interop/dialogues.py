@@ -20,22 +20,22 @@ sys.path[:0] = [str(HERE / "dialogues"), str(HERE / "agent"), str(HERE)]
 import stage  # first: it says where the others are
 import consul
 import rpc_replay
-from speaker import Inside, Speaker, pack
+from speaker import Inside, Speaker, decode, objects, pack
 
 VECTORS = HERE.parent / "vectors/consul-dialogues"
 NAMES = sorted(file.stem for file in (HERE / "dialogues").glob("*.py") if file.stem != "speaker")
 
 
-def decode(data):
+def first(data):
     """An object; several of them where a raw string has some in it and nothing else."""
-    value, _ = rpc_replay.decode(data)
+    value, _ = decode(data)
     return value
 
 
 def opened(method, value):
     """What is in a body that Go has marshalled by itself, and in the entries of it that are marshalled so again."""
     marshalled = method.startswith("ConfigEntry.") and isinstance(value, bytes)
-    return Inside(map(unwrapped, rpc_replay.objects(value))) if marshalled else value
+    return Inside(map(unwrapped, objects(value))) if marshalled else value
 
 
 def unwrapped(value):
@@ -44,7 +44,7 @@ def unwrapped(value):
     if isinstance(value, list):
         return [unwrapped(item) for item in value]
     wrapped = isinstance(value, bytes) and value and (0x80 <= value[0] < 0x90 or value[0] == 0xDE)  # no text begins so
-    return Inside(map(unwrapped, rpc_replay.objects(value))) if wrapped else value
+    return Inside(map(unwrapped, objects(value))) if wrapped else value
 
 
 class Recorder:
@@ -76,11 +76,11 @@ class Replay(rpc_replay.Replay):
         lines = (VECTORS / f"{name}.txt").read_text().splitlines()
         for number, line in enumerate(lines, 1):
             method, sent, error, said = line.split("\t")
-            body = opened(method, decode(bytes.fromhex(sent)))
+            body = opened(method, first(bytes.fromhex(sent)))
             got, answer = self.speaker.call(method, pack(self.translated(body)))
             where = f"{name}:{number} {method}"
             self.differ(f"{where} error", None, json.loads(error).encode(), got.encode())
-            self.differ(where, None, opened(method, decode(bytes.fromhex(said))), opened(method, answer))
+            self.differ(where, None, opened(method, first(bytes.fromhex(said))), opened(method, answer))
         self.ordered()
         print(*self.differences, f"{name}: {len(lines)} calls, {len(self.differences)} differences", sep="\n")
 

@@ -3,7 +3,7 @@
 
     rpc_replay.py [--reference]
 
-The server is one of ours. What may differ stands in the tables below. Indexes are not masked: each recorded one must stand for one and the same new
+The server is one of ours, its gossip played by serfad. What may differ stands in the table below. Indexes are not masked: each recorded one must stand for one and the same new
 one, in the same order. With --reference the server is a real Consul, which proves the replay.
 """
 
@@ -12,15 +12,16 @@ import contextlib
 import json
 import pathlib
 import re
-import struct
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "agent"))
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent / folder) for folder in ("agent", "dialogues")]
 
 import stage  # first: it says where the others are
 import consul
+from process import Process
 from server import Server
+from speaker import Connection, decode, objects, pack
 import wire
 
 RPC = pathlib.Path(__file__).resolve().parents[1] / "vectors/consul-1.8.7/rpc"
@@ -28,6 +29,7 @@ RECORDINGS = [entry["file"] for entry in json.loads((RPC / "index.json").read_te
 INDEXES = {"Index", "CreateIndex", "ModifyIndex", "MinQueryIndex", "LastIndex"}
 IDENTIFIER = re.compile(rb"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 SERVER, AGENT = "127.0.0.3", "127.0.0.2"  # where they were
+SERVER_ID, AGENT_ID = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
 
 # field -> why another value than the recorded one is right, wherever it stands
 ANY = {
@@ -42,99 +44,12 @@ ANY = {
     "PrimaryModifyIndex": "the order in which a server begins",
     "LastIndex": "how far the log is, whoever writes",
 }
-# calls that ours refuse, in words that say why
-OTHERWISE = {
-    "076": "this server speaks no gossip, by which that would go",
-    **dict.fromkeys(("103", "104", "105"), "Connect must be enabled in order to use this endpoint"),
-    "112": "rpc: can't find service FederationState.List",
-}
-# what ours say otherwise in the others, by its place, and why
-UNLIKE = {
-    r"-(055.*Nodes\[2\]|056.*Nodes\[1\]|077.*Dump\[2\]|079.*Nodes\[1\]\.Node)\.(ID|Meta|TaggedAddresses)": "of a server they know its name and address",
-    r"-(077.*Dump\[2\]\.Services\[0\]|079.*Nodes\[1\]\.Service)\.Meta": "what serf says of itself",
-    r"-(109|111).*\.Servers\[0\]\.ID": "a server of raft has the id that its configuration gives it",
-}
 BEGUN = 10  # smaller indexes are what the server and the gossip wrote before the first call, in any order
 
 
-def decode(data, at=0):
-    """One msgpack object of Consul's dialect as (value, where it ends); strings are bytes."""
-    head = data[at]
-    at += 1
-    if head < 0x80:
-        return head, at
-    if head >= 0xE0:
-        return head - 256, at
-    if head in (0xC0, 0xC2, 0xC3):
-        return {0xC0: None, 0xC2: False, 0xC3: True}[head], at
-    for first, form in ((0xCC, ">B"), (0xCD, ">H"), (0xCE, ">I"), (0xCF, ">Q"), (0xD0, ">b"), (0xD1, ">h"), (0xD2, ">i"), (0xD3, ">q"), (0xCA, ">f"), (0xCB, ">d")):
-        if head == first:
-            return struct.unpack_from(form, data, at)[0], at + struct.calcsize(form)
-    if head < 0x90 or head in (0xDE, 0xDF):
-        kind, size = "map", head & 15
-    elif head < 0xA0 or head in (0xDC, 0xDD):
-        kind, size = "list", head & 15
-    else:
-        kind, size = "text", head & 31
-    form = {0xDA: ">H", 0xDB: ">I", 0xDC: ">H", 0xDD: ">I", 0xDE: ">H", 0xDF: ">I", 0xC4: ">B", 0xC5: ">H", 0xC6: ">I", 0xD9: ">B"}.get(head)
-    if form:
-        size = struct.unpack_from(form, data, at)[0]
-        at += struct.calcsize(form)
-    if kind == "text":
-        if at + size > len(data):
-            raise IndexError
-        return data[at : at + size], at + size
-    items = []
-    for _ in range(size * (2 if kind == "map" else 1)):
-        item, at = decode(data, at)
-        items.append(item)
-    return (items if kind == "list" else {key.decode(): value for key, value in zip(items[::2], items[1::2])}), at
-
-
-def objects(value):
-    """The objects in a raw string, or the value if it is none."""
-    if not isinstance(value, bytes):
-        return value
-    found, at = [], 0
-    while at < len(value):
-        item, at = decode(value, at)
-        found.append(item)
-    return found
-
-
-class Connection:
-    """net/rpc right behind tag 0: header and body there, header and body back."""
-
-    def __init__(self, address):
-        self.socket = wire.dial(address)
-        self.buffered = b""
-        wire.send(self.socket, bytes([wire.RPC]))
-
-    def _object(self):
-        while True:
-            try:
-                value, end = decode(self.buffered)
-                self.buffered = self.buffered[end:]
-                return value
-            except (IndexError, struct.error):
-                more = self.socket.recv(1 << 20)
-                if not more:
-                    raise wire.Closed(f"after {self.buffered[:200]!r}") from None
-                self.buffered += more
-
-    def send(self, request):
-        wire.send(self.socket, request)
-
-    def receive(self):
-        """(error, body)"""
-        return self._object()["Error"].decode(), self._object()
-
-
 class Replay:
-    def __init__(self, address, reference=False):
+    def __init__(self, address):
         self.address = address
-        self.refused = {} if reference else OTHERWISE
-        self.unlike = None if reference else re.compile("|".join(UNLIKE))
         self.connection = Connection(address)
         self.identifiers = {}  # recorded -> here
         self.indexes = {}
@@ -172,9 +87,6 @@ class Replay:
 
     def play(self, name):
         number = name.split("-")[1]
-        if number in self.refused:
-            self.differ(f"{name} error", None, self.refused[number], self.aside(self.request(name))[0])
-            return
         if number == "056":  # the first that sorts by them
             self.tell_coordinates()
         if number == "081":  # waits until 082 has changed what it asks for
@@ -198,8 +110,6 @@ class Replay:
         print(f"{'different' if len(self.differences) > before else 'same':9} {name}")
 
     def differ(self, where, field, old, new):
-        if self.unlike and self.unlike.search(where):
-            return
         if field in ANY:
             if type(old) is not type(new):
                 self.differences.append(f"{where}: {new!r}, recorded {old!r}")
@@ -246,29 +156,38 @@ class Replay:
                 self.differences.append(f"index {later} came after {old} and is {after}, which does not come after {new}")
 
 
+def register(address, *requests):
+    for request in requests:
+        connection = Connection(address)
+        connection.send(wire.request(1, "Catalog.Register", pack({"Datacenter": "dc1"} | request)))
+        if error := connection.receive()[0]:
+            raise SystemExit(error)
+
+
+def member(name, id_, ip):
+    """What was written before the recording: of a member of the gossip, and then by its own agent."""
+    node = {"Node": name, "ID": id_, "Address": ip}
+    check = {"Node": name, "CheckID": "serfHealth", "Name": "Serf Health Status", "Status": "passing", "Output": "Agent alive and reachable"}
+    addresses = dict.fromkeys(("lan", "lan_ipv4", "wan", "wan_ipv4"), ip)
+    return node | {"Check": check}, node | {"TaggedAddresses": addresses, "NodeMeta": {"consul-network-segment": ""}}
+
+
 def node_of_the_agent(address):
-    """What the gossip and the agent had written before the recording: node cli1 with its serfHealth."""
-    addresses = b"\x84" + b"".join(wire.text(key) + wire.text(AGENT) for key in ("lan", "lan_ipv4", "wan", "wan_ipv4"))
-    check = b"\x85" + b"".join(
-        wire.text(key) + wire.text(value)
-        for key, value in (("Node", "cli1"), ("CheckID", "serfHealth"), ("Name", "Serf Health Status"), ("Status", "passing"),
-                           ("Output", "Agent alive and reachable"))
-    )  # fmt: skip
-    body = b"\x87" + wire.text("Datacenter") + wire.text("dc1") + wire.text("ID") + wire.text("22222222-2222-4222-8222-222222222222")
-    body += wire.text("Node") + wire.text("cli1") + wire.text("Address") + wire.text(AGENT) + wire.text("TaggedAddresses") + addresses
-    body += wire.text("NodeMeta") + b"\x81" + wire.text("consul-network-segment") + wire.text("") + wire.text("Check") + check
-    connection = Connection(address)
-    connection.send(wire.request(1, "Catalog.Register", body))
-    error, _ = connection.receive()
-    if error:
-        raise SystemExit(error)
+    joined, synced = member("cli1", AGENT_ID, AGENT)
+    register(address, joined | synced)
 
 
-def ours(directory, name="s1", ip=stage.IP):
+def node_of_the_server(address):
+    joined, synced = member("srv1", SERVER_ID, SERVER)
+    tags = {"raft_version": "3", "serf_protocol_current": "2", "serf_protocol_min": "1", "serf_protocol_max": "5", "version": "1.8.7", "non_voter": "false"}
+    register(address, joined | {"Service": {"Service": "consul", "Port": address[1], "Meta": tags}}, synced)
+
+
+def ours(directory, name="s1", ip=stage.IP, **catalog):
     """A server with a node of its own, as the gossip would have it."""
     [port] = consul.free_ports(ip, 1)
     founder = {"node": name, "address": f"{ip}:{port}"}
-    plugins = stage.Ours.plugins(founder, [founder], pathlib.Path(directory))
+    plugins = stage.Ours.plugins(founder, [founder], pathlib.Path(directory), **catalog)
     return Server(listeners=[{"name": "server", "address": founder["address"]}], plugins=plugins)
 
 
@@ -284,22 +203,27 @@ def main():
     arguments = parser.parse_args()
     with contextlib.ExitStack() as running:
         if arguments.reference:
-            more = {"node_name": "srv1", "node_id": "11111111-1111-4111-8111-111111111111", "connect": {"enabled": False}}
+            more = {"node_name": "srv1", "node_id": SERVER_ID, "connect": {"enabled": False}}
             server = running.enter_context(consul.Consul(ip=SERVER, binary=stage.binary(), more=more))
             api = stage.Api(None, (SERVER, server.http))
             stage.until(lambda: api.get("/v1/catalog/node/srv1").json["Node"]["TaggedAddresses"], "the server has registered itself")
             stage.until(lambda: api.get("/v1/operator/autopilot/health").status == 200, "autopilot knows its health")
         else:
             directory = running.enter_context(tempfile.TemporaryDirectory(prefix="sy-replay-"))
-            server = running.enter_context(ours(directory, "srv1", SERVER))
+            lan, events = consul.free_ports(stage.IP, 2)
+            gossip = Process([stage.SERFAD, "--serf-port", lan, "--events-port", events])
+            running.callback(gossip.kill)
+            gossip.wait_for_line("^ready$")
+            server = running.enter_context(ours(directory, SERVER_ID, SERVER, serf_health="none", gossip_rpc_port=events))
             stage.until(lambda: leads(server.address), "the leader has begun to lead")
+            node_of_the_server(server.address)
         node_of_the_agent(server.address)
-        replay = Replay(server.address, arguments.reference)
+        replay = Replay(server.address)
         for name in RECORDINGS:
             replay.play(name)
         replay.ordered()
     print(*replay.differences, sep="\n")
-    print(f"{len(RECORDINGS)} calls, {len(replay.refused)} of them refused, {len(replay.differences)} differences")
+    print(f"{len(RECORDINGS)} calls, {len(replay.differences)} differences")
     return 1 if replay.differences else 0
 
 

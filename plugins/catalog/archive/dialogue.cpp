@@ -179,7 +179,7 @@ void Dialogue::save(const consul::SnapshotRequest& request) {
   const auto meta = describe(server_.raft(), index, file.size());
   consul::SnapshotResponse response;
   response.index = index;
-  response.known_leader = !server_.leadership().leader().address.empty();
+  server_.leadership().describe(response);
   answer(response);
 
   std::vector<std::byte> archive;

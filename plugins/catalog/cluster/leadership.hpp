@@ -3,6 +3,8 @@
 #include <switchyard/bytes.hpp>
 #include <switchyard/raft/consensus.h>
 
+#include <proto/consul/groups.hpp>
+
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -59,10 +61,11 @@ public:
     return leader_;
   }
 
-  /// How long nobody has been known to lead: what is here is that old at least.
-  [[nodiscard]] std::chrono::nanoseconds silence(Clock::time_point now) const {
+  /// Whether somebody is known to lead, or since when not: what is here is that old at least.
+  void describe(consul::QueryMeta& answer) const {
     const std::lock_guard lock{mutex_};
-    return lost_ ? now - *lost_ : Clock::duration::zero();
+    answer.known_leader = leader_.here || !leader_.address.empty();
+    answer.last_contact = lost_ ? Clock::now() - *lost_ : Clock::duration::zero();
   }
 
   /// True once there was a leader: what is here may be old, but is the cluster's.

@@ -28,14 +28,6 @@ bool is_healthy(
 
 } // namespace
 
-/// A call that a server has not answered yet.
-struct Peers::Question {
-  Peers& peers;
-  consul::ServerHealth peer;
-  Leader leader;
-  Outstanding::Token token;
-};
-
 void Peers::start() {
   const std::lock_guard lock{mutex_};
   leads_ = true;
@@ -84,32 +76,16 @@ void Peers::ask_all() {
 }
 
 void Peers::ask(const consul::ServerHealth& peer, const Leader& leader) {
-  const auto client = client_.lease();
-  if (!client) return;
   constexpr std::byte kNoFields{0x80};
-  auto question = std::make_unique<Question>(Question{*this, peer, leader, outstanding_.begin()});
-  sy_netrpc_request request{};
-  request.struct_size = sizeof request;
-  request.tls = SY_DIAL_OUTGOING;
-  request.address = to_c(std::string_view{peer.address});
-  request.method = to_c(std::string_view{"Status.RaftStats"});
-  request.body = to_c(std::span{&kNoFields, 1});
-  request.timeout = std::chrono::nanoseconds{kPeriod}.count();
-  sy_netrpc_invocation* invocation = nullptr;
-  const auto status =
-      client->call(client.provider(), &request, &Peers::told, question.get(), &invocation);
-  if (status == SY_OK) static_cast<void>(question.release());
-}
-
-void Peers::told(void* context, sy_status status, sy_string error, sy_bytes reply) {
-  const std::unique_ptr<Question> question{static_cast<Question*>(context)};
-  std::optional<consul::ServerStats> stats;
-  if (status == SY_OK && error.size == 0) {
-    if (auto decoded = consul::decode<consul::ServerStats>(view(reply))) {
-      stats = *std::move(decoded);
+  const auto told = [this, peer, leader](sy_status status, std::string_view error, auto reply) {
+    std::optional<consul::ServerStats> stats;
+    if (status == SY_OK && error.empty()) {
+      if (auto decoded = consul::decode<consul::ServerStats>(reply)) stats = *std::move(decoded);
     }
-  }
-  question->peers.note(std::move(question->peer), question->leader, stats);
+    note(peer, leader, stats);
+  };
+  static_cast<void>(
+      remote_.call(peer.address, SY_DIAL_OUTGOING, "Status.RaftStats", {&kNoFields, 1}, told));
 }
 
 void Peers::note(

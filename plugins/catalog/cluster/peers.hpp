@@ -1,11 +1,9 @@
 #pragma once
 
-#include <switchyard/interfaces.hpp>
-#include <switchyard/netrpc/client.h>
 #include <switchyard/raft/consensus.hpp>
 #include <switchyard/workers.hpp>
 
-#include <plugins/catalog/cluster/outstanding.hpp>
+#include <plugins/catalog/cluster/remote_calls.hpp>
 #include <proto/consul/server.hpp>
 
 #include <chrono>
@@ -34,18 +32,16 @@ public:
 
   /// All outlive this.
   Peers(
-      const Host& host,
       const RaftConsensus& raft,
       Workers& workers,
-      Outstanding& outstanding,
+      const RemoteCalls& remote,
       Criteria criteria,
       Answered answered)
       : raft_{raft},
         workers_{workers},
-        outstanding_{outstanding},
+        remote_{remote},
         criteria_{std::move(criteria)},
-        answered_{std::move(answered)},
-        client_{host, SY_NETRPC_CLIENT} {}
+        answered_{std::move(answered)} {}
 
   /// This server leads from now on.
   void start();
@@ -62,11 +58,8 @@ private:
     std::uint64_t last_index = 0;
   };
 
-  struct Question;
-
   void ask_all();
   void ask(const consul::ServerHealth& peer, const Leader& leader);
-  static void told(void* context, sy_status status, sy_string error, sy_bytes reply);
   void note(
       consul::ServerHealth peer,
       const Leader& leader,
@@ -74,10 +67,9 @@ private:
 
   const RaftConsensus& raft_;
   Workers& workers_;
-  Outstanding& outstanding_;
+  const RemoteCalls& remote_;
   const Criteria criteria_;
   const Answered answered_;
-  const InterfaceHandle<sy_netrpc_client> client_;
   mutable std::mutex mutex_;
   bool leads_ = false;
   Workers::Alarm next_;

@@ -65,22 +65,11 @@ void add_disabled(Endpoints& endpoints) {
         "ACL.TokenSet"})
     endpoints.anywhere<Request>(method, acl_disabled);
   endpoints.anywhere<Request>("ACL.GetPolicy", acl_not_found);
-  for (const auto* method :
-       {"ConnectCA.ConfigurationGet",
-        "ConnectCA.Roots",
-        "DiscoveryChain.Get",
-        "Intention.Check",
-        "Intention.Get",
-        "Intention.List",
-        "Intention.Match"})
+  for (const auto* method : {"ConnectCA.ConfigurationGet", "ConnectCA.Roots", "DiscoveryChain.Get"})
     endpoints.leaders<Request>(method, true, connect_disabled);
   for (const auto* method :
-       {"ConnectCA.ConfigurationSet",
-        "ConnectCA.Sign",
-        "ConnectCA.SignIntermediate",
-        "Intention.Apply"})
+       {"ConnectCA.ConfigurationSet", "ConnectCA.Sign", "ConnectCA.SignIntermediate"})
     endpoints.leaders<Request>(method, false, connect_disabled);
-  endpoints.leaders<Request>("Internal.EventFire", false, no_gossip);
   endpoints.anywhere<Request>("Internal.KeyringOperation", no_gossip);
 }
 

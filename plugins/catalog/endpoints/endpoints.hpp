@@ -245,9 +245,7 @@ private:
       }
       if (!reading.once) reply.index = std::max<std::uint64_t>(reply.index, 1);
       if (reply.index <= above && above != 0) return reply.index;
-      const auto leader = server_.leadership().leader();
-      reply.known_leader = leader.here || !leader.address.empty();
-      reply.last_contact = server_.leadership().silence(Leadership::Clock::now());
+      server_.leadership().describe(reply);
       Body<Reply>::encode(reply, out);
       return reply.index;
     };
@@ -277,6 +275,14 @@ private:
   std::vector<NetrpcEndpoint> endpoints_;
 };
 
+/// For who answers anywhere(), where another datacenter may be named: then the call has failed.
+[[nodiscard]] inline bool
+is_here(const Server& server, const CallPointer& call, const std::string& datacenter) {
+  if (datacenter.empty() || datacenter == server.config().datacenter) return true;
+  call->fail(kNoPath);
+  return false;
+}
+
 // Each registers the methods of one service.
 void add_status(Endpoints& endpoints);
 void add_kvs(Endpoints& endpoints);
@@ -287,6 +293,9 @@ void add_coordinates(Endpoints& endpoints);
 void add_internal(Endpoints& endpoints);
 void add_operator(Endpoints& endpoints);
 void add_disabled(Endpoints& endpoints);
+void add_events(Endpoints& endpoints, const Config& config);
+void add_intentions(Endpoints& endpoints);
+void add_federation_states(Endpoints& endpoints);
 void add_txn(Endpoints& endpoints);
 void add_config_entries(Endpoints& endpoints);
 void add_prepared_queries(Endpoints& endpoints);

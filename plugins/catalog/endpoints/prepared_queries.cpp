@@ -3,6 +3,7 @@
 #include <plugins/catalog/endpoints/endpoints.hpp>
 #include <plugins/catalog/endpoints/health.hpp>
 #include <plugins/catalog/endpoints/nearness.hpp>
+#include <plugins/catalog/endpoints/replies.hpp>
 #include <plugins/catalog/state/checks.hpp>
 #include <plugins/catalog/state/fold.hpp>
 #include <plugins/catalog/state/indexes.hpp>
@@ -104,11 +105,7 @@ void apply(
       command(CommandType::PreparedQuery, request),
       terms_of_write(server, request.datacenter),
       std::move(here),
-      [id = request.query->id](Call& answered, std::string_view) {
-        std::vector<std::byte> body;
-        msgpack::Writer{body}.string(id);
-        answered.reply(body);
-      });
+      [id = request.query->id](Call& answered, std::string_view) { reply_string(answered, id); });
 }
 
 void get(

@@ -21,6 +21,12 @@ inline void reply_boolean(Call& call, bool value) {
   call.reply(body);
 }
 
+inline void reply_string(Call& call, std::string_view text) {
+  std::vector<std::byte> body;
+  msgpack::Writer{body}.string(text);
+  call.reply(body);
+}
+
 template <consul::Structured Reply>
 void reply_structure(Call& call, const Reply& reply) {
   std::vector<std::byte> body;

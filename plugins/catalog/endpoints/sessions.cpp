@@ -52,9 +52,7 @@ void apply(
           return answered.reply(std::as_bytes(std::span{answer}));
         }
         server.session_timers().stop(id);
-        std::vector<std::byte> body;
-        msgpack::Writer{body}.string("");
-        answered.reply(body);
+        reply_string(answered, "");
       });
 }
 

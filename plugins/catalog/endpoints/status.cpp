@@ -7,18 +7,9 @@
 namespace switchyard::catalog {
 namespace {
 
-/// Where a datacenter may be named that is not this one.
-bool is_here(const Server& server, const CallPointer& call, const std::string& datacenter) {
-  if (datacenter.empty() || datacenter == server.config().datacenter) return true;
-  call->fail(kNoPath);
-  return false;
-}
-
 void leader(Server& server, const CallPointer& call, const consul::DCSpecificRequest& request) {
   if (!is_here(server, call, request.datacenter)) return;
-  std::vector<std::byte> body;
-  msgpack::Writer{body}.string(server.leadership().leader().address);
-  call->reply(body);
+  reply_string(*call, server.leadership().leader().address);
 }
 
 void peers(Server& server, const CallPointer& call, const consul::DCSpecificRequest& request) {

@@ -14,17 +14,16 @@ std::string key_of(std::string_view datacenter) {
 } // namespace
 
 std::vector<consul::FederationState> list(const Reader& reader) {
-  std::vector<consul::FederationState> states;
-  reader.scan(Key{Table::Federation}, [&](std::string_view, std::string_view record) {
-    states.push_back(read_record<consul::FederationState>(record));
-    return true;
-  });
-  return states;
+  return read_all<consul::FederationState>(reader, Key{Table::Federation});
+}
+
+std::optional<consul::FederationState> get(const Reader& reader, std::string_view datacenter) {
+  return find<consul::FederationState>(reader, key_of(datacenter));
 }
 
 void set(Transaction& transaction, std::uint64_t index, consul::FederationState state) {
   if (state.datacenter.empty()) throw Refusal{"missing datacenter on federation state"};
-  const auto before = find<consul::FederationState>(transaction, key_of(state.datacenter));
+  const auto before = get(transaction, state.datacenter);
   state.create_index = before ? before->create_index : index;
   state.modify_index = index;
   if (state.primary_modify_index == 0) state.primary_modify_index = index;
@@ -33,7 +32,7 @@ void set(Transaction& transaction, std::uint64_t index, consul::FederationState 
 }
 
 void erase(Transaction& transaction, std::uint64_t index, std::string_view datacenter) {
-  if (!find<consul::FederationState>(transaction, key_of(datacenter))) return;
+  if (!get(transaction, datacenter)) return;
   transaction.erase(key_of(datacenter));
   set_index(transaction, kFederationStatesIndex, index);
 }

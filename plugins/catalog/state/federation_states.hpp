@@ -4,15 +4,18 @@
 #include <proto/consul/federation_state.hpp>
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 namespace switchyard::catalog::federation_states {
 
-// How datacenters are reached, one record each. Nothing here works with it; it is kept as Consul's
-// servers have it, whose leader writes that of its own datacenter.
+// How datacenters are reached, one record each. A leader writes that of its own.
 
 [[nodiscard]] std::vector<consul::FederationState> list(const Reader& reader);
+
+[[nodiscard]] std::optional<consul::FederationState>
+get(const Reader& reader, std::string_view datacenter);
 
 /// Throws Refusal without a datacenter.
 void set(Transaction& transaction, std::uint64_t index, consul::FederationState state);

@@ -3,6 +3,9 @@
 #include <plugins/catalog/state/intentions.hpp>
 #include <plugins/catalog/state/record.hpp>
 #include <plugins/catalog/state/refusal.hpp>
+#include <proto/consul/intention_rules.hpp>
+
+#include <algorithm>
 
 namespace switchyard::catalog::intentions {
 namespace {
@@ -21,6 +24,12 @@ std::string pair_key(const consul::Intention& intention) {
 
 } // namespace
 
+std::vector<consul::Intention> list(const Reader& reader) {
+  auto all = read_all<consul::Intention>(reader, Key{Table::Intentions});
+  std::ranges::sort(all, consul::precedes);
+  return all;
+}
+
 std::optional<consul::Intention> get(const Reader& reader, std::string_view id) {
   return find<consul::Intention>(reader, key_of(id));
 }
@@ -29,7 +38,7 @@ void set(Transaction& transaction, std::uint64_t index, consul::Intention intent
   if (intention.id.empty()) throw Refusal{"Missing Intention ID"};
   std::string other;
   if (transaction.get(pair_key(intention), other) && other != fold(intention.id)) {
-    throw Refusal{"duplicate intention found: " + other};
+    throw Refusal{"duplicate intention found: " + to_string(get(transaction, other).value())};
   }
   const auto before = get(transaction, intention.id);
   if (before) {

@@ -6,11 +6,14 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace switchyard::catalog::intentions {
 
-// What Connect's servers have decided about who may connect to whom. Nothing here works with it;
-// it is kept as they have it.
+// Which service may connect to which.
+
+/// All, the one that counts most first.
+[[nodiscard]] std::vector<consul::Intention> list(const Reader& reader);
 
 [[nodiscard]] std::optional<consul::Intention> get(const Reader& reader, std::string_view id);
 

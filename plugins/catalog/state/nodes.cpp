@@ -61,12 +61,7 @@ std::optional<consul::Node> look_up(const Reader& reader, std::string_view name_
 }
 
 std::vector<consul::Node> list(const Reader& reader) {
-  std::vector<consul::Node> nodes;
-  reader.scan(Key{Table::Nodes}, [&](std::string_view, std::string_view record) {
-    nodes.push_back(read_record<consul::Node>(record));
-    return true;
-  });
-  return nodes;
+  return read_all<consul::Node>(reader, Key{Table::Nodes});
 }
 
 void store(Transaction& transaction, const consul::Node& node) {

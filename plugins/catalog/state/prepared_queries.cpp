@@ -100,12 +100,7 @@ std::optional<consul::PreparedQuery> get(const Reader& reader, std::string_view 
 }
 
 std::vector<consul::PreparedQuery> list(const Reader& reader) {
-  std::vector<consul::PreparedQuery> queries;
-  reader.scan(Key{Table::Queries}, [&](std::string_view, std::string_view record) {
-    queries.push_back(read_record<consul::PreparedQuery>(record));
-    return true;
-  });
-  return queries;
+  return read_all<consul::PreparedQuery>(reader, Key{Table::Queries});
 }
 
 std::optional<consul::PreparedQuery>

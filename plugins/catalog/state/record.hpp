@@ -50,6 +50,17 @@ template <Recorded Type>
   return read_record<Type>(record);
 }
 
+/// In the order of their keys.
+template <Recorded Type>
+[[nodiscard]] std::vector<Type> read_all(const Reader& reader, std::string_view prefix) {
+  std::vector<Type> all;
+  reader.scan(prefix, [&](std::string_view, std::string_view record) {
+    all.push_back(read_record<Type>(record));
+    return true;
+  });
+  return all;
+}
+
 template <Recorded Type>
 void put(Transaction& transaction, std::string_view key, const Type& object) {
   auto record = encode_index(object.modify_index);

@@ -62,12 +62,7 @@ bool good(const std::optional<consul::Weights>& weights) {
 }
 
 std::vector<consul::NodeService> below(const Reader& reader, std::string_view prefix) {
-  std::vector<consul::NodeService> services;
-  reader.scan(prefix, [&](std::string_view, std::string_view record) {
-    services.push_back(read_record<consul::NodeService>(record));
-    return true;
-  });
-  return services;
+  return read_all<consul::NodeService>(reader, prefix);
 }
 
 } // namespace

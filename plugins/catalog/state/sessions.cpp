@@ -74,12 +74,7 @@ std::optional<consul::Session> get(const Reader& reader, std::string_view id) {
 }
 
 std::vector<consul::Session> list(const Reader& reader) {
-  std::vector<consul::Session> sessions;
-  reader.scan(Key{Table::Sessions}, [&](std::string_view, std::string_view record) {
-    sessions.push_back(read_record<consul::Session>(record));
-    return true;
-  });
-  return sessions;
+  return read_all<consul::Session>(reader, Key{Table::Sessions});
 }
 
 std::vector<consul::Session> list_of_node(const Reader& reader, std::string_view node) {

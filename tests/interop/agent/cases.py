@@ -25,11 +25,6 @@ class Case(unittest.TestCase):
     def stage(self):
         return stage
 
-    def not_ours(self, why):
-        """Ends the case here when the servers are ours."""
-        if not stage.reference:
-            self.skipTest(why)
-
     def unique(self, word):
         """A name that no other case uses."""
         return f"{word}-{uuid.uuid4().hex[:8]}"

@@ -47,12 +47,6 @@ class Operators(Case):
         for server in health["Servers"]:
             self.assertEqual((server["Healthy"], server["Voter"], server["SerfStatus"], server["Version"].partition("+")[0]), (True, True, "alive", "1.8.7"))
 
-    def test_an_event_gets_an_id(self):
-        self.not_ours("events go by gossip, which our servers do not speak")
-        self.assertRegex(self.consul("event", "-name=deploy", "payload"), r"^Event ID: [0-9a-f-]{36}\n$")
-        fired = self.assert_done(self.agent.put("/v1/event/fire/deploy", "payload")).json
-        self.assertEqual((fired["Name"], fired["Payload"], fired["Version"]), ("deploy", "cGF5bG9hZA==", 1))
-
     def test_acl_is_off(self):
         answer = self.agent.get("/v1/acl/tokens")
         self.assertEqual((answer.status, answer.text), (401, "ACL support disabled"))

@@ -257,19 +257,20 @@ class Ours(Servers):
     def __init__(self, binary, count):
         del binary
         self.names = [f"s{number}" for number in range(1, count + 1)]
-        founders = [{"node": name, "address": f"{IP}:{port}"} for name, port in zip(self.names, free_ports(IP, count))]
+        ports = free_ports(IP, 3 * count)
+        founders = [{"node": name, "address": f"{IP}:{port}"} for name, port in zip(self.names, ports[::3])]
         with contextlib.ExitStack() as starting:
             self.servers, self.join, self.parts = [], [], []
-            for founder in founders:
+            for founder, events in zip(founders, ports[1::3]):
                 directory = pathlib.Path(starting.enter_context(tempfile.TemporaryDirectory(prefix="sy-raft-")))
                 self.servers.append(starting.enter_context(Server(
-                    listeners=[{"name": "server", "address": founder["address"]}], plugins=self.plugins(founder, founders, directory),
-                    swap={"window": "0s"},
+                    listeners=[{"name": "server", "address": founder["address"]}], swap={"window": "0s"},
+                    plugins=self.plugins(founder, founders, directory, gossip_rpc_port=events),
                 )))  # fmt: skip
-            for server, founder, lan in zip(self.servers, founders, free_ports(IP, count)):
+            for server, founder, events, lan in zip(self.servers, founders, ports[1::3], ports[2::3]):
                 command = [
                     SERFAD, "--bind", IP, "--serf-port", lan, "--name", founder["node"], "--id", uuid.uuid4(),
-                    "--snapshot", pathlib.Path(server.scratch.name) / "members",
+                    "--snapshot", pathlib.Path(server.scratch.name) / "members", "--events-port", events,
                     "--rpc-port", founder["address"].rpartition(":")[2], *(["--join", self.join[0]] if self.join else []),
                     *(["--expect", count] if count > 1 else []),
                 ]  # fmt: skip
@@ -282,13 +283,13 @@ class Ours(Servers):
             self.running = starting.pop_all()
 
     @staticmethod
-    def plugins(founder, founders, directory):
+    def plugins(founder, founders, directory, **catalog):
         raft = {"node": founder["node"], "address": founder["address"], "data_dir": directory / "raft", "bootstrap": founders}
         raft["lease_timeout"] = "1s"  # a busy machine has to keep it; the other time-outs are Consul's
         return {
             "netrpc": {"library": "netrpc.so"},
             "raft": {"library": "raft.so", "config": raft},
-            "catalog": {"library": "catalog.so", "config": {"data_dir": directory / "catalog", "serf_health": "assumed"}},
+            "catalog": {"library": "catalog.so", "config": {"data_dir": directory / "catalog", "serf_health": "assumed", **catalog}},
         }
 
 

@@ -2,6 +2,7 @@
 #include <proto/consul/catalog.hpp>
 #include <proto/consul/config_entry.hpp>
 #include <proto/consul/coordinate.hpp>
+#include <proto/consul/federation_state.hpp>
 #include <proto/consul/health.hpp>
 #include <proto/consul/intention.hpp>
 #include <proto/consul/internal.hpp>
@@ -88,11 +89,14 @@ const std::map<std::string_view, Method>& methods() {
       {"Coordinate.ListDatacenters", {as_it_is, as_it_is}},
       {"Coordinate.ListNodes", method<DCSpecificRequest, IndexedCoordinates>()},
       {"Coordinate.Node", method<NodeSpecificRequest, IndexedCoordinates>()},
+      {"FederationState.List", method<DCSpecificRequest, IndexedFederationStates>()},
       {"Health.ChecksInState", method<ChecksInStateRequest, IndexedHealthChecks>()},
       {"Health.NodeChecks", method<NodeSpecificRequest, IndexedHealthChecks>()},
       {"Health.ServiceChecks", method<ServiceSpecificRequest, IndexedHealthChecks>()},
       {"Health.ServiceNodes", method<ServiceSpecificRequest, IndexedCheckServiceNodes>()},
       {"Intention.Apply", method<IntentionRequest>()},
+      {"Intention.Check", method<IntentionQueryRequest, IntentionQueryCheckResponse>()},
+      {"Intention.List", method<DCSpecificRequest, IndexedIntentions>()},
       {"Internal.EventFire", method<EventFireRequest, EventFireResponse>()},
       {"Internal.NodeDump", method<DCSpecificRequest, IndexedNodeDump>()},
       {"Internal.NodeInfo", method<NodeSpecificRequest, IndexedNodeDump>()},
@@ -126,8 +130,7 @@ const std::map<std::string_view, Method>& methods() {
 
 /// Of what is recorded, the methods whose structures are not here.
 bool elsewhere(std::string_view method) {
-  const std::string_view services[] = {
-      "ConnectCA.", "DiscoveryChain.", "FederationState.", "Intention."};
+  const std::string_view services[] = {"ConnectCA.", "DiscoveryChain."};
   return !methods().contains(method) &&
          std::ranges::any_of(services, [&](auto service) { return method.starts_with(service); });
 }

@@ -6,6 +6,7 @@
 #include <proto/consul/coordinate.hpp>
 #include <proto/consul/discovery_chain.hpp>
 #include <proto/consul/exported_services.hpp>
+#include <proto/consul/intention.hpp>
 #include <proto/consul/internal.hpp>
 #include <proto/consul/kvs.hpp>
 #include <proto/consul/prepared_query.hpp>
@@ -101,7 +102,9 @@ void check_one_of(std::uint8_t which, std::span<const std::byte> body) {
       check_entry<ServiceRouter>,
       check_entry<ServiceSplitter>,
       check_entry<TerminatingGateway>,
-      check<DatacentersRequest>};
+      check<DatacentersRequest>,
+      check<IntentionRequest>,
+      check<IntentionQueryRequest>};
   kChecks[which % std::size(kChecks)](body);
 }
 

@@ -2,6 +2,7 @@
 // with a Consul server's tags, so that a real Consul client agent that joins it sends its calls to IP:PORT. It listens
 // on loopback only, says "ready" when it does, prints the events of the cluster, and leaves it on SIGTERM. On SIGUSR1
 // it tells everybody that there is a new leader, whereupon an agent compares all that it has with the catalog within 3 s.
+// With --events-port, the gossip_rpc_port of the server's catalog, it broadcasts the events that are fired there.
 // With --client it has the tags of a client agent, and does only that.
 //
 //	GO111MODULE=off GOPATH=/usr/share/gocode go build -o serfad .
@@ -36,6 +37,7 @@ func main() {
 	tls := flag.Bool("use-tls", false, "tag use_tls=1")
 	client := flag.Bool("client", false, "a client's tags")
 	snapshot := flag.String("snapshot", "", "file with the members, which are joined again after a crash")
+	eventsPort := flag.String("events-port", "", "port of 127.0.0.1 at which Internal.EventFire is served")
 	flag.Parse()
 	if ip := net.ParseIP(*bind); ip == nil || !ip.IsLoopback() {
 		log.Fatalf("%s is not a loopback address", *bind)
@@ -81,6 +83,9 @@ func main() {
 		if _, err := member.Join([]string{*join}, true); err != nil {
 			log.Fatal(err)
 		}
+	}
+	if *eventsPort != "" {
+		takeEvents("127.0.0.1:"+*eventsPort, member)
 	}
 	fmt.Println("ready")
 
