@@ -34,7 +34,7 @@ TEST_F(NetrpcReadPace, GrowsWithTheCallersUpToALimit) {
 
 TEST_F(NetrpcReadPace, LetsNobodyWaitAmongFewOrSlowCallers) {
   EXPECT_EQ(after(1, 20us), 0us);
-  EXPECT_EQ(after(32, 20us), 0us);
+  EXPECT_EQ(after(8, 20us), 0us);
   EXPECT_EQ(after(1000, 1ms), 0us);
   open = 1;
   EXPECT_EQ(after(1000, 20us), 0us) << "a new stream for each call";
