@@ -208,7 +208,7 @@ void Connection::read() {
     filled += count;
     const auto more = status == SY_OK && (tls_ ? count > 0 : count == room.size());
     if (more && filled < scratch.size()) continue;
-    if (!more && filled > 0) pause();
+    if (!more) pause();
     hand_on();
     if (more) continue;
     if (status != SY_OK && status != SY_AGAIN) return lose(status);

@@ -40,8 +40,8 @@ private:
   static constexpr Duration kPeriod = std::chrono::milliseconds{8};
   static constexpr std::uint32_t kMany = 12;
   // About what the cheapest call costs here: no caller waits longer than behind all the others.
-  static constexpr Duration kForEach = std::chrono::microseconds{3};
-  static constexpr Duration kLongest = std::chrono::microseconds{400};
+  static constexpr Duration kForEach = std::chrono::microseconds{4};
+  static constexpr Duration kLongest = std::chrono::microseconds{500};
 
   Duration begun_{};
   Mark period_ = 1;

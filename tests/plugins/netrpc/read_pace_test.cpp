@@ -27,9 +27,9 @@ struct NetrpcReadPace : testing::Test {
 };
 
 TEST_F(NetrpcReadPace, GrowsWithTheCallersUpToALimit) {
-  EXPECT_EQ(after(64, 20us), 192us);
-  EXPECT_EQ(after(128, 20us), 384us);
-  EXPECT_EQ(after(300, 20us), 400us);
+  EXPECT_EQ(after(16, 20us), 64us);
+  EXPECT_EQ(after(64, 20us), 256us);
+  EXPECT_EQ(after(300, 20us), 500us);
 }
 
 TEST_F(NetrpcReadPace, LetsNobodyWaitAmongFewOrSlowCallers) {
