@@ -135,14 +135,13 @@ private:
     std::uint32_t size;
   };
 
-  Log(Disk& disk, const LogSettings& settings) : disk_{disk}, settings_{settings} {}
+  explicit Log(const LogSettings& settings) : settings_{settings} {}
 
   [[nodiscard]] bool replay(const Record& record, const Location& at, LogContent& content);
   Location add(RecordKind kind, const raftwire::Entry& entry);
   LogChunk& room_for(std::size_t size);
   [[nodiscard]] std::span<const std::byte> in_memory(const Location& at) const noexcept;
 
-  Disk& disk_;
   const LogSettings settings_;
   std::map<std::uint32_t, std::shared_ptr<Segment>> segments_;
   std::shared_ptr<Segment> active_; ///< the last one, which is written to; null: begin another

@@ -32,7 +32,7 @@ Log::open(Disk& disk, const LogSettings& settings, LogContent& content, std::str
   const auto numbers = segment_numbers(disk, where);
   if (!numbers) return numbers.error();
 
-  std::unique_ptr<Log> log{new Log{disk, settings}};
+  std::unique_ptr<Log> log{new Log{settings}};
   for (const auto number : *numbers) {
     const bool last = number == numbers->back();
     auto file = disk.open(segment_name(number));
