@@ -18,6 +18,8 @@ find_package(Protobuf 3.21 REQUIRED)
 set(generated_options $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
 if(CMAKE_BUILD_TYPE STREQUAL "Sanitized")
   list(APPEND generated_options -O0 -fno-sanitize=undefined)
+else()
+  list(APPEND generated_options -Os) # most of it never runs
 endif()
 
 # Google's own types that schemas import, as lite code: what libprotobuf has of them is not.
