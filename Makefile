@@ -1,14 +1,15 @@
 # Thin wrappers for who has just arrived; everything real is in CMakePresets.json, tests/run and packaging/.
-.PHONY: help build run test bench soak package
+.PHONY: help build run test test-more bench soak package
 .DEFAULT_GOAL := help
 
 help:
-	@echo 'make run     build and serve plugins.toml on 127.0.0.1:8300'
-	@echo 'make test    build every preset and run all tests (half an hour, the first time longer; tests/run --help for less)'
-	@echo 'make build   build/release/bin/switchyard and build/release/lib/switchyard/*.so'
-	@echo 'make package Debian packages of the server and of the SDK, in build/release/package'
-	@echo 'make bench   compare with Consul 1.8.7, HAProxy, gRPC and hashicorp/raft (tests/bench/README.md)'
-	@echo 'make soak    all tests at full size (two and a half hours)'
+	@echo 'make run        build and serve plugins.toml on 127.0.0.1:8300'
+	@echo 'make test       units, the server under foreign programs, fuzz targets (25 minutes the first time)'
+	@echo 'make test-more  the rest of what CI runs: clusters under faults, and the sanitizers'
+	@echo 'make build      build/release/bin/switchyard and build/release/lib/switchyard/*.so'
+	@echo 'make package    Debian packages of the server and of the SDK, in build/release/package'
+	@echo 'make bench      compare with Consul 1.8.7, HAProxy, gRPC and hashicorp/raft (tests/bench/README.md)'
+	@echo 'make soak       all tests at full size (two and a half hours)'
 	@echo
 	@echo 'Each installs the Debian packages that are missing first (packaging/dependencies.txt).'
 
@@ -23,6 +24,10 @@ run: build
 test:
 	@packaging/install-dependencies build test
 	@tests/run
+
+test-more:
+	@packaging/install-dependencies build test
+	@tests/run long asan tsan
 
 bench:
 	@packaging/install-dependencies build test bench

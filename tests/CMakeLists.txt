@@ -22,12 +22,9 @@ target_compile_definitions(tests_directories PRIVATE
   SWITCHYARD_SOURCE_DIR="${PROJECT_SOURCE_DIR}" SWITCHYARD_BINARY_DIR="${PROJECT_BINARY_DIR}")
 target_link_libraries(tests_directories PRIVATE switchyard_warnings)
 
-option(SWITCHYARD_UNITS "Build all units; else only those that say OPTIMIZED" ON)
-
-# switchyard_test(name [OPTIMIZED] [TIMEOUT seconds] SOURCES … USES …): one GoogleTest program; every TEST in it is a ctest.
-# OPTIMIZED: the sanitizer builds, where units find most, do not run all of it.
+# switchyard_test(name [TIMEOUT seconds] SOURCES … USES …): one GoogleTest program; every TEST in it is a ctest.
 function(switchyard_test name)
-  cmake_parse_arguments(arg "OPTIMIZED" "LABEL;TIMEOUT" "SOURCES;USES" ${ARGN})
+  cmake_parse_arguments(arg "" "LABEL;TIMEOUT" "SOURCES;USES" ${ARGN})
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 600)
   endif()
@@ -41,10 +38,6 @@ function(switchyard_test name)
       set_source_files_properties(${arg_SOURCES} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
       set_target_properties(${name} PROPERTIES UNITY_BUILD OFF) # the header is precompiled for C++ alone
     endif()
-  endif()
-  if(NOT SWITCHYARD_UNITS AND NOT arg_OPTIMIZED)
-    set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
-    return()
   endif()
   if(SWITCHYARD_SANITIZER_OPTIONS)
     set(environment ENVIRONMENT ${SWITCHYARD_SANITIZER_OPTIONS})

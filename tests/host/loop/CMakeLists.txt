@@ -2,4 +2,4 @@ set(sources descriptor_blocks_test.cpp spin_policy_test.cpp trim_policy_test.cpp
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize") # those bring an allocator of their own
   list(APPEND sources memory_trim_test.cpp)
 endif()
-switchyard_test(host_loop_test OPTIMIZED SOURCES ${sources} USES switchyard::host_loop)
+switchyard_test(host_loop_test SOURCES ${sources} USES switchyard::host_loop)

@@ -11,13 +11,13 @@ switchyard_fuzz(raft_segment SOURCES segment_fuzz.cpp USES switchyard::plugin_ra
 switchyard_fuzz(raft_hand_over SOURCES hand_over_fuzz.cpp USES switchyard::plugin_raft
   CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/hand_over_corpus)
 
-switchyard_test(plugins_raft OPTIMIZED
+switchyard_test(plugins_raft
   SOURCES config_test.cpp core_test.cpp dialogue_test.cpp hand_over_test.cpp log_test.cpp losses_test.cpp node_test.cpp
     node_trouble_test.cpp snapshot_test.cpp
   USES tests_raft_simulation tests_raft_vectors tests_peer switchyard::plugin_raft)
 set_target_properties(plugins_raft PROPERTIES UNITY_BUILD OFF) # its files name things alike
 # tests/run gives it the time that nothing else wants, which for a long while may be none.
-switchyard_test(plugins_raft_simulation OPTIMIZED TIMEOUT 5400 SOURCES simulation_test.cpp
+switchyard_test(plugins_raft_simulation TIMEOUT 5400 SOURCES simulation_test.cpp
   USES tests_raft_simulation switchyard::plugin_raft_core)
 
 # The core once more, with mistakes in it that can be switched on. The sanitizers have nothing to say about those.
@@ -51,7 +51,7 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Sanitized")
   target_include_directories(tests_raft_mutants PUBLIC ${PROJECT_SOURCE_DIR})
   target_compile_definitions(tests_raft_mutants PUBLIC BOOST_ENABLE_ASSERT_HANDLER)
   target_link_libraries(tests_raft_mutants PUBLIC switchyard::proto_raftwire)
-  switchyard_test(plugins_raft_mutants OPTIMIZED
+  switchyard_test(plugins_raft_mutants
     SOURCES mutants_test.cpp
     USES tests_raft_simulation tests_raft_mutants)
 endif()

@@ -7,7 +7,7 @@ add_executable(grpc_replacement_client client.cpp)
 target_link_libraries(grpc_replacement_client PRIVATE
   proto_status_next PkgConfig::grpcpp absl_synchronization switchyard_warnings)
 
-switchyard_test(plugins_grpc_replacement OPTIMIZED
+switchyard_test(plugins_grpc_replacement
   SOURCES client_process.cpp footprint.cpp generation.cpp replacing_host.cpp replacement_test.cpp service.cpp
   USES switchyard::host_serve)
 add_dependencies(plugins_grpc_replacement grpc grpc_next grpc_replacement_client)
