@@ -95,7 +95,12 @@ IsolatedProcess::exchange(const Call& call, Clock::time_point until) {
     const auto some = ::poll(streams.data(), streams.size(), milliseconds_until(until));
     if (auto answer = hear()) return *std::move(answer);
     read_output();
-    if (faulty_ || has_ended()) return std::string{};
+    if (faulty_) return std::string{};
+    if (has_ended()) {
+      // Told to stop, it answers and ends: both may have happened since it was heard.
+      if (auto last = hear()) return *std::move(last);
+      return std::string{};
+    }
     if (some == 0 || Clock::now() >= until) return std::string{"an answer that did not come"};
   }
 }
