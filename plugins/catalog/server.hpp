@@ -125,7 +125,7 @@ private:
   const Host host_;
   const Config config_;
   const RaftConsensus raft_;
-  Leadership leadership_;
+  Leadership leadership_{raft_};
   Watches watches_;
   LockDelays lock_delays_;
   Workers workers_;

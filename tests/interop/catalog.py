@@ -75,11 +75,35 @@ class Catalog(Clustered):
         error, answer = self.speaker(member).call("KVS.Get", pack({"Key": "last"}))
         self.assertEqual((error, [entry["Value"] for entry in answer["Entries"] or []]), ("", [b"there"]))
 
-    def test_a_leader_without_a_majority_answers_no_consistent_read(self):
-        members = self.cluster(3)
+    def leader_of(self, members):
         until(members[0].serves, "a leader")
         _, at = self.speaker(members[0]).call("Status.Leader", pack({}))
-        leader = next(member for member in members if member.at == at.decode())
+        return next(member for member in members if member.at == at.decode())
+
+    def test_a_follower_says_how_long_ago_it_has_heard_of_a_leader(self):
+        members = self.cluster(3)
+        leader = self.leader_of(members)
+        follower, third = (member for member in members if member is not leader)
+
+        def stale(member):
+            return self.speaker(member).call("KVS.Get", pack({"Key": "any", "AllowStale": True}))[1]
+
+        def stats(member):
+            return self.speaker(member).call("Status.RaftStats", pack({}))[1]["LastContact"]
+
+        self.assertEqual((stale(leader)["LastContact"], stats(leader)), (0, b"0"))
+        until(lambda: stale(follower)["KnownLeader"], "the follower knows the leader")
+        self.assertGreater(stale(follower)["LastContact"], 0)
+        self.assertRegex(stats(follower).decode(), r"^[0-9.]+[nµm]?s$")
+        for member in leader, third:
+            member.server.kill()
+        until(lambda: not stale(follower)["KnownLeader"], "the follower has given the leader up")
+        before = stale(follower)["LastContact"]
+        self.assertGreater(stale(follower)["LastContact"], before)
+
+    def test_a_leader_without_a_majority_answers_no_consistent_read(self):
+        members = self.cluster(3)
+        leader = self.leader_of(members)
         for member in set(members) - {leader}:
             member.server.kill()
         speaker, key = self.speaker(leader), {"Key": "rpcbench/0"}

@@ -412,7 +412,8 @@ FROZEN(sy_raft_state, configuration_committed, 128);
 FROZEN(sy_raft_state, machine, 132);
 FROZEN(sy_raft_state, servers, 136);
 FROZEN(sy_raft_state, server_count, 144);
-SIZE(sy_raft_state, 152);
+FROZEN(sy_raft_state, last_contact, 152);
+SIZE(sy_raft_state, 160);
 
 FROZEN(sy_raft_consensus, registrar, 0);
 FROZEN(sy_raft_consensus, propose, 40);

@@ -1,7 +1,8 @@
 #pragma once
 
 #include <switchyard/bytes.hpp>
-#include <switchyard/raft/consensus.h>
+#include <switchyard/raft/consensus.hpp>
+#include <switchyard/version.h>
 
 #include <proto/consul/groups.hpp>
 
@@ -9,15 +10,20 @@
 #include <chrono>
 #include <cstdint>
 #include <mutex>
-#include <optional>
 #include <string>
 
 namespace switchyard::catalog {
 
+/// How long ago this server has heard of a leader; 0 with a raft that does not tell.
+[[nodiscard]] inline std::chrono::nanoseconds last_contact(const sy_raft_state& state) {
+  return std::chrono::nanoseconds{
+      SY_HAS(&state, sy_raft_state, last_contact) ? state.last_contact : 0};
+}
+
 /// Who leads, as raft last told it. Any thread.
 class Leadership {
 public:
-  using Clock = std::chrono::steady_clock;
+  explicit Leadership(const RaftConsensus& raft) : raft_{raft} {}
 
   struct Leader {
     bool here = false;
@@ -30,12 +36,7 @@ public:
     leader_.here = leadership.role == SY_RAFT_LEADER;
     leader_.term = leadership.term;
     leader_.address = view(leadership.address);
-    if (!leader_.address.empty()) {
-      ever_ = true;
-      lost_.reset();
-    } else if (!lost_) {
-      lost_ = Clock::now();
-    }
+    if (!leader_.address.empty()) ever_ = true;
   }
 
   /// All that was committed before this server began to lead in `term` is in its state.
@@ -61,11 +62,16 @@ public:
     return leader_;
   }
 
-  /// Whether somebody is known to lead, or since when not: what is here is that old at least.
+  /// Whether somebody is known to lead, and how long ago a leader was heard: what is here may be
+  /// that old, and agents hold it against their `max_stale`.
   void describe(consul::QueryMeta& answer) const {
-    const std::lock_guard lock{mutex_};
-    answer.known_leader = leader_.here || !leader_.address.empty();
-    answer.last_contact = lost_ ? Clock::now() - *lost_ : Clock::duration::zero();
+    {
+      const std::lock_guard lock{mutex_};
+      answer.known_leader = leader_.here || !leader_.address.empty();
+      if (leader_.here) return;
+    }
+    static_cast<void>(raft_.state(
+        [&](const sy_raft_state& state) { answer.last_contact = last_contact(state); }));
   }
 
   /// True once there was a leader: what is here may be old, but is the cluster's.
@@ -75,11 +81,11 @@ public:
   }
 
 private:
+  const RaftConsensus& raft_;
   mutable std::mutex mutex_;
   Leader leader_;
   std::uint64_t caught_up_ = 0;
   bool ever_ = false;
-  std::optional<Clock::time_point> lost_;
 };
 
 } // namespace switchyard::catalog

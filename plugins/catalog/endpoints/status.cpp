@@ -1,5 +1,6 @@
 #include <plugins/catalog/endpoints/endpoints.hpp>
 #include <plugins/catalog/endpoints/replies.hpp>
+#include <proto/consul/duration.hpp>
 #include <proto/consul/query.hpp>
 #include <proto/consul/server.hpp>
 #include <proto/msgpack/writer.hpp>
@@ -29,7 +30,11 @@ void raft_stats(Server& server, const CallPointer& call, const consul::DCSpecifi
   consul::ServerStats stats;
   stats.last_contact = "never";
   static_cast<void>(server.raft().state([&](const sy_raft_state& state) {
-    if (state.role == SY_RAFT_LEADER || state.leader_address.size != 0) stats.last_contact = "0";
+    if (state.role == SY_RAFT_LEADER) {
+      stats.last_contact = "0";
+    } else if (server.leadership().ever()) {
+      stats.last_contact = consul::format_duration(last_contact(state));
+    }
     stats.last_term = state.term;
     stats.last_index = state.last_index;
   }));

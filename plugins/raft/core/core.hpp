@@ -118,6 +118,9 @@ public:
 
   [[nodiscard]] std::uint64_t term() const noexcept { return ballot_.term; }
 
+  /// When a leader was last heard, or a vote given; before both, when the core was made.
+  [[nodiscard]] Time last_contact() const noexcept { return last_contact_; }
+
   [[nodiscard]] const Ballot& ballot() const noexcept { return ballot_; }
 
   [[nodiscard]] const TermRuns& log() const noexcept { return log_; }

@@ -352,6 +352,7 @@ private:
   std::uint64_t applied_ = 0;
   std::optional<LeaderChanged> leadership_; ///< to be told
   LeaderChanged leader_{};
+  Time led_until_{};
   std::map<RequestId, std::shared_ptr<Receipt>> receipts_;
   std::vector<RequestId> to_restore_;          ///< received whole
   RequestId restored_ = 0;                     ///< is to be installed; apply waits for that

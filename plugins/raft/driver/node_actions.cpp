@@ -169,6 +169,7 @@ void Node::carry_out(LeaderChanged& action, Effects&) {
   const bool leads = action.role == Role::Leader;
   if (led != leads) metrics_.leader.add(leads ? 1 : -1);
   if (leads && !led) metrics_.elections.add();
+  if (led && !leads) led_until_ = now();
   if (leads != led || action.address != leader_.address) {
     const auto who = leads                    ? std::string{"this server leads"}
                      : action.address.empty() ? std::string{"no leader is known"}

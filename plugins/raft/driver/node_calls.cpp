@@ -5,6 +5,9 @@
 
 #include <boost/assert.hpp>
 
+#include <algorithm>
+#include <chrono>
+
 namespace switchyard::raft {
 
 sy_status Node::call(Call call) {
@@ -98,6 +101,10 @@ sy_status Node::state(sy_raft_tell tell, void* context) {
     state.configuration_index = core_->configurations().latest_index();
     state.configuration_committed = state.configuration_index <= state.commit_index ? 1 : 0;
     state.machine = machine_ && machine_placed_ ? 1 : 0;
+    if (core_->role() != Role::Leader) {
+      const std::chrono::nanoseconds silence = now() - std::max(core_->last_contact(), led_until_);
+      state.last_contact = static_cast<std::uint64_t>(silence.count());
+    }
   }
   std::vector<sy_raft_server> servers;
   for (const auto& server : members.servers) {

@@ -41,7 +41,7 @@ class Operators(Case):
         self.assert_done(self.agent.put("/v1/operator/autopilot/configuration", stale), True)
 
     def test_autopilot_health(self):
-        health = until(lambda: self.agent.get("/v1/operator/autopilot/health").status == 200 and self.agent.get("/v1/operator/autopilot/health").json, "all are well")
+        health = until(lambda: (answer := self.agent.get("/v1/operator/autopilot/health")).status == 200 and answer.json, "all are well")
         self.assertEqual((health["Healthy"], health["FailureTolerance"]), (True, len(self.stage.servers.names) // 2))
         self.assertEqual(sorted(server["Name"] for server in health["Servers"]), self.stage.servers.names)
         for server in health["Servers"]:

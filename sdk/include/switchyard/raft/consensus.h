@@ -174,6 +174,9 @@ typedef struct sy_raft_state {
   uint32_t machine;                 /* 1: a state machine is registered */
   const sy_raft_server* servers;    /* of the latest configuration */
   size_t server_count;
+  /* Nanoseconds since this server has heard of a leader, has led or has begun, whichever was last;
+   * 0 on the leader. Early providers of ABI 0.9 lack it: SY_HAS. */
+  uint64_t last_contact;
 } sy_raft_state;
 
 typedef void (*sy_raft_tell)(void* context, const sy_raft_state* state);
