@@ -1,6 +1,6 @@
 add_library(tests_raft_simulation STATIC
   simulation/checker.cpp simulation/cluster.cpp simulation/network.cpp simulation/node.cpp
-  simulation/simulated_disk.cpp)
+  simulation/packet.cpp simulation/simulated_disk.cpp)
 target_include_directories(tests_raft_simulation PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(tests_raft_simulation PUBLIC switchyard::proto_raftwire PRIVATE switchyard_warnings)
 

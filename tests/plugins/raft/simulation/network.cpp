@@ -9,7 +9,13 @@ Nanoseconds Network::latency() {
   return world_.chance.between(20 * kMicrosecond, most);
 }
 
-void Network::send(NodeId from, NodeId to, Lane lane, SendId send, Message message, Bytes request) {
+void Network::send(
+    NodeId from,
+    NodeId to,
+    Lane lane,
+    SendId send,
+    Message message,
+    std::shared_ptr<const RequestPacket> request) {
   auto& connection = connections_[from][to][static_cast<std::size_t>(lane)];
   if (!connection || connection->life != endpoints_.at(from)->life()) {
     connection = std::make_shared<Connection>();
@@ -18,24 +24,20 @@ void Network::send(NodeId from, NodeId to, Lane lane, SendId send, Message messa
     connection->lane = lane;
     connection->life = endpoints_.at(from)->life();
   }
-  auto exchange = std::make_shared<Exchange>(Exchange{send, std::move(message), {}, false});
+  auto exchange = std::make_shared<Exchange>(Exchange{send, std::move(message), {}});
   connection->exchanges.push_back(exchange);
   const auto there = std::max(connection->last_there, world_.now() + latency());
   connection->last_there = there;
   world_.after(
-      there - world_.now(),
-      [this,
-       held = connection,
-       exchange,
-       bytes = std::make_shared<const Bytes>(std::move(request))] {
-        deliver(held, exchange, bytes);
+      there - world_.now(), [this, held = connection, exchange, packet = std::move(request)] {
+        deliver(held, exchange, packet);
       });
 }
 
 void Network::deliver(
     const std::shared_ptr<Connection>& connection,
     const std::shared_ptr<Exchange>& exchange,
-    const std::shared_ptr<const Bytes>& request) {
+    const std::shared_ptr<const RequestPacket>& request) {
   auto& to = *endpoints_.at(connection->to);
   if (connection->broken) {
     // Given up by the sender, and on the wire all the same.
@@ -53,7 +55,7 @@ void Network::deliver(
 }
 
 void Network::answer(const std::shared_ptr<Connection>& connection) {
-  while (!connection->exchanges.empty() && connection->exchanges.front()->answered) {
+  while (!connection->exchanges.empty() && connection->exchanges.front()->answer) {
     const auto exchange = connection->exchanges.front();
     connection->exchanges.pop_front();
     const auto back = std::max(connection->last_back, world_.now() + latency());
@@ -65,7 +67,9 @@ void Network::answer(const std::shared_ptr<Connection>& connection) {
                         world_.chance.of(weather.cut_back);
       if (!lost) return from.answered(exchange);
       if (world_.chance.of(0.5)) {
-        exchange->answer.resize(world_.chance.below(exchange->answer.size()));
+        auto part = exchange->answer->bytes;
+        part.resize(world_.chance.below(part.size()));
+        exchange->answer = std::make_shared<const AnswerPacket>(std::move(part), exchange->message);
         from.answered(exchange); // what has come of it is no whole answer
       } else {
         from.failed(exchange->send);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "packet.hpp"
 #include "world.hpp"
 
 #include <plugins/raft/core/action.hpp>
@@ -21,14 +22,11 @@ struct Weather {
 /// What a connection carries. Heartbeats and votes have ways of their own.
 enum class Lane : std::uint8_t { Heartbeat, Log, Vote };
 
-using Bytes = std::vector<std::byte>;
-
 /// A request of a connection, until it is answered.
 struct Exchange {
   SendId send = 0;
   Message message;
-  Bytes answer;
-  bool answered = false;
+  std::shared_ptr<const AnswerPacket> answer; ///< null until there is one
 };
 
 /// One connection, in which requests and answers keep their order.
@@ -49,7 +47,7 @@ public:
   /// A request has arrived; `connection` is null for one whose answer nobody waits for. False if
   /// the connection is to be closed.
   virtual bool receive(
-      const std::shared_ptr<const Bytes>& request,
+      const std::shared_ptr<const RequestPacket>& request,
       std::shared_ptr<Connection> connection,
       std::shared_ptr<Exchange> exchange) = 0;
 
@@ -70,7 +68,13 @@ public:
 
   void attach(NodeId node, Endpoint& endpoint) { endpoints_.at(node) = &endpoint; }
 
-  void send(NodeId from, NodeId to, Lane lane, SendId send, Message message, Bytes request);
+  void send(
+      NodeId from,
+      NodeId to,
+      Lane lane,
+      SendId send,
+      Message message,
+      std::shared_ptr<const RequestPacket> request);
 
   /// `exchange` has its answer, which goes back when those before it are answered.
   void answer(const std::shared_ptr<Connection>& connection);
@@ -92,7 +96,7 @@ private:
   void deliver(
       const std::shared_ptr<Connection>& connection,
       const std::shared_ptr<Exchange>& exchange,
-      const std::shared_ptr<const Bytes>& request);
+      const std::shared_ptr<const RequestPacket>& request);
   [[nodiscard]] Nanoseconds latency();
 
   World& world_;

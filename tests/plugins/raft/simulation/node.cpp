@@ -22,30 +22,29 @@ Lane lane_of(const Message& message) {
   return Lane::Vote;
 }
 
-template <class Body>
-AnswerBody body_of(boost::system::result<Body> decoded) {
-  if (!decoded) return std::monostate{};
-  return *decoded;
+template <class Request>
+std::shared_ptr<const RequestPacket>
+packet_of(const Request& request, std::span<const std::byte> behind = {}) {
+  Bytes bytes;
+  bytes.reserve(kMessageBytes);
+  append_request(bytes, request);
+  bytes.insert(bytes.end(), behind.begin(), behind.end());
+  return std::make_shared<const RequestPacket>(std::move(bytes));
 }
 
-AnswerBody decode_answer(const Message& message, std::span<const std::byte> object) {
-  switch (lane_of(message)) {
-  case Lane::Heartbeat: return body_of(raftwire::decode_append_entries_answer(object));
-  case Lane::Log:
-    if (std::holds_alternative<SendSnapshot>(message)) {
-      return body_of(raftwire::decode_install_snapshot_answer(object));
-    }
-    return body_of(raftwire::decode_append_entries_answer(object));
-  case Lane::Vote:
-    if (std::holds_alternative<raftwire::RequestVoteRequest>(message)) {
-      return body_of(raftwire::decode_request_vote_answer(object));
-    }
-    if (std::holds_alternative<raftwire::PreVoteRequest>(message)) {
-      return body_of(raftwire::decode_pre_vote_answer(object));
-    }
-    return body_of(raftwire::decode_timeout_now_answer(object));
-  }
-  return {};
+std::shared_ptr<const AnswerPacket> packet_of(const Answer& answer, const Message& asked) {
+  Bytes bytes;
+  bytes.reserve(kMessageBytes);
+  std::visit(
+      [&](const auto& body) {
+        if constexpr (std::is_same_v<std::decay_t<decltype(body)>, std::monostate>) {
+          raftwire::append_error(bytes, answer.error);
+        } else {
+          raftwire::append_answer(bytes, body, answer.error);
+        }
+      },
+      answer.body);
+  return std::make_shared<const AnswerPacket>(std::move(bytes), asked);
 }
 
 } // namespace
@@ -115,6 +114,7 @@ void Node::forget() {
   ballots_.reset();
   now_writing_.reset();
   requests_.clear();
+  last_ = {};
   ++life_;
 }
 
@@ -309,22 +309,19 @@ void Node::carry_out(Violation& action) {
 // Requests of others.
 
 bool Node::receive(
-    const std::shared_ptr<const Bytes>& bytes,
+    const std::shared_ptr<const RequestPacket>& packet,
     std::shared_ptr<Connection> connection,
     std::shared_ptr<Exchange> exchange) {
-  const auto frame = raftwire::RequestExtent{}.scan(*bytes);
-  if (!frame || !*frame) return false;
-  auto decoded = (*frame)->decode();
-  if (!decoded) return false;
+  if (!packet->request) return false;
 
   const auto id = ++last_request_;
   requests_[id] = Origin{std::move(connection), std::move(exchange)};
-  // It points into `bytes`, which are there until all that it causes is done.
-  on_core([this, id, bytes, size = (*frame)->size, request = std::move(*decoded)](
-              Core& core, Time now) {
+  // The packet is there until all that it causes is done.
+  on_core([this, id, packet](Core& core, Time now) {
     const auto at = requests_.find(id);
     if (at == requests_.end()) return;
-    remember(at->second, request, std::span{*bytes}.subspan(size));
+    const auto& request = *packet->request;
+    remember(at->second, request, packet->behind);
     const bool changes = !std::holds_alternative<raftwire::PreVoteRequest>(request);
     const auto ballot = changes ? Ballot{} : core.ballot();
     core.receive(id, request, now);
@@ -374,23 +371,14 @@ void Node::carry_out(Answer& action) {
   tell(action, origin);
   if (!origin.connection || origin.connection->broken) return;
 
-  if (auto* entries = std::get_if<raftwire::AppendEntriesAnswer>(&action.body)) {
-    if (settings.low_hints && !entries->success) {
-      entries->last_index = world_.chance.below(entries->last_index + 1);
-    }
+  auto* entries = std::get_if<raftwire::AppendEntriesAnswer>(&action.body);
+  if (entries != nullptr && settings.low_hints && !entries->success) {
+    entries->last_index = world_.chance.below(entries->last_index + 1);
   }
-  auto& bytes = origin.exchange->answer;
-  bytes.reserve(kMessageBytes);
-  std::visit(
-      [&](const auto& body) {
-        if constexpr (std::is_same_v<std::decay_t<decltype(body)>, std::monostate>) {
-          raftwire::append_error(bytes, action.error);
-        } else {
-          raftwire::append_answer(bytes, body, action.error);
-        }
-      },
-      action.body);
-  origin.exchange->answered = true;
+  const auto make = [&] { return packet_of(action, origin.exchange->message); };
+  auto& last = last_[origin.connection->lane == Lane::Log].answer;
+  origin.exchange->answer =
+      entries != nullptr && action.error.empty() ? last.of(*entries, make) : make();
   network_.answer(origin.connection);
 }
 
@@ -415,19 +403,21 @@ void Node::tell(const Answer& answer, const Origin& origin) {
 
 // Our own requests.
 
-Bytes Node::encode(const Message& message, bool& readable) const {
+std::shared_ptr<const RequestPacket> Node::encode(const Message& message) {
   const raftwire::Header header{
       raftwire::kProtocolVersion,
       settings.core.header_form,
       settings.core.id,
       settings.core.address};
   const std::string_view leader = settings.core.address;
-  Bytes bytes;
-  bytes.reserve(kMessageBytes);
+  const auto without_entries = [&](const raftwire::AppendEntriesRequest& request) {
+    auto& last = last_[lane_of(message) == Lane::Log].request;
+    return last.of(request, [&] { return packet_of(request); });
+  };
   if (const auto* heartbeat = std::get_if<Heartbeat>(&message)) {
-    append_request(
-        bytes, raftwire::AppendEntriesRequest{header, heartbeat->term, leader, 0, 0, {}, 0});
-  } else if (const auto* replicate = std::get_if<Replicate>(&message)) {
+    return without_entries({header, heartbeat->term, leader, 0, 0, {}, 0});
+  }
+  if (const auto* replicate = std::get_if<Replicate>(&message)) {
     std::vector<StoredEntry> stored;
     raftwire::AppendEntriesRequest request{
         header,
@@ -439,18 +429,19 @@ Bytes Node::encode(const Message& message, bool& readable) const {
         settings.plain_commit_index ? core_->commit_index() : replicate->commit_index};
     for (std::uint32_t i = 1; i <= replicate->count; ++i) {
       auto entry = log_->read(replicate->previous_index + i);
-      readable = readable && entry.has_value();
-      if (!readable) return {};
+      if (!entry) return nullptr;
       stored.push_back(std::move(*entry));
       request.entries.push_back(stored.back().entry);
     }
-    append_request(bytes, request);
-  } else if (const auto* snapshot = std::get_if<SendSnapshot>(&message)) {
-    readable = saved_ && saved_->meta.index == snapshot->meta.index;
-    if (!readable) return {};
+    return request.entries.empty() ? without_entries(request) : packet_of(request);
+  }
+  if (const auto* snapshot = std::get_if<SendSnapshot>(&message)) {
+    if (!saved_ || saved_->meta.index != snapshot->meta.index) return nullptr;
     const auto members = raftwire::encode_configuration(snapshot->meta.configuration);
-    append_request(
-        bytes,
+    std::array<std::byte, sizeof(std::uint64_t)> chain{};
+    boost::endian::store_little_u64(
+        reinterpret_cast<unsigned char*>(chain.data()), saved_->state.chain);
+    return packet_of(
         raftwire::InstallSnapshotRequest{
             header,
             raftwire::kSnapshotVersion,
@@ -461,19 +452,13 @@ Bytes Node::encode(const Message& message, bool& readable) const {
             {},
             members,
             snapshot->meta.configuration_index,
-            sizeof(std::uint64_t)});
-    std::array<std::byte, sizeof(std::uint64_t)> chain{};
-    boost::endian::store_little_u64(
-        reinterpret_cast<unsigned char*>(chain.data()), saved_->state.chain);
-    bytes.insert(bytes.end(), chain.begin(), chain.end());
-  } else if (const auto* vote = std::get_if<raftwire::RequestVoteRequest>(&message)) {
-    append_request(bytes, *vote);
-  } else if (const auto* pre_vote = std::get_if<raftwire::PreVoteRequest>(&message)) {
-    append_request(bytes, *pre_vote);
-  } else {
-    append_request(bytes, std::get<raftwire::TimeoutNowRequest>(message));
+            chain.size()},
+        chain);
   }
-  return bytes;
+  if (const auto* vote = std::get_if<raftwire::RequestVoteRequest>(&message))
+    return packet_of(*vote);
+  if (const auto* vote = std::get_if<raftwire::PreVoteRequest>(&message)) return packet_of(*vote);
+  return packet_of(std::get<raftwire::TimeoutNowRequest>(message));
 }
 
 void Node::carry_out(Send& action) {
@@ -481,20 +466,18 @@ void Node::carry_out(Send& action) {
     world_.checker.vote_told(id_, vote->term, vote->candidate);
     world_.checker.term_told(id_, vote->term);
   }
-  bool readable = true;
-  auto bytes = encode(action.message, readable);
-  if (!readable) return later(kMicrosecond, [this, send = action.id] { failed(send); });
+  auto packet = encode(action.message);
+  if (!packet) return later(kMicrosecond, [this, send = action.id] { failed(send); });
   const auto lane = lane_of(action.message);
   network_.send(
-      id_, node_of(action.server), lane, action.id, std::move(action.message), std::move(bytes));
+      id_, node_of(action.server), lane, action.id, std::move(action.message), std::move(packet));
 }
 
 void Node::answered(std::shared_ptr<const Exchange> exchange) {
   on_core([exchange = std::move(exchange)](Core& core, Time now) {
-    const auto frame = raftwire::AnswerExtent{}.scan(exchange->answer);
-    if (!frame || !*frame) return core.failed(exchange->send, now);
-    const auto body = decode_answer(exchange->message, (*frame)->object);
-    core.answered(exchange->send, body, (*frame)->error, now);
+    const auto& answer = *exchange->answer;
+    if (!answer.whole) return core.failed(exchange->send, now);
+    core.answered(exchange->send, answer.body, answer.error, now);
   });
 }
 

@@ -85,7 +85,7 @@ public:
   }
 
   bool receive(
-      const std::shared_ptr<const Bytes>& request,
+      const std::shared_ptr<const RequestPacket>& request,
       std::shared_ptr<Connection> connection,
       std::shared_ptr<Exchange> exchange) override;
   void answered(std::shared_ptr<const Exchange> exchange) override;
@@ -145,7 +145,8 @@ private:
   void apply_up_to(std::uint64_t index);
   void apply_entries();
   void take_snapshot();
-  [[nodiscard]] Bytes encode(const Message& message, bool& readable) const;
+  /// Null when what it is to carry cannot be read any more.
+  [[nodiscard]] std::shared_ptr<const RequestPacket> encode(const Message& message);
   void remember(Origin& origin, const raftwire::Request& request, std::span<const std::byte> body);
   void tell(const Answer& answer, const Origin& origin);
 
@@ -168,6 +169,14 @@ private:
   bool snapshotting_ = false;
   std::map<RequestId, Origin> requests_;
   RequestId last_request_ = 0;
+
+  /// Of the requests without entries in a lane, and of the answers there.
+  struct LastPackets {
+    LastPacket<raftwire::AppendEntriesRequest, RequestPacket> request;
+    LastPacket<raftwire::AppendEntriesAnswer, AnswerPacket> answer;
+  };
+
+  std::array<LastPackets, 2> last_; ///< heartbeats, the log
 
   WriteId wanted_ = 0; ///< the last write asked for
   WriteId begun_ = 0;
