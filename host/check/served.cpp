@@ -37,6 +37,7 @@ using Clock = std::chrono::steady_clock;
 namespace {
 
 constexpr auto kSettleLimit = 5s;
+constexpr auto kDyingLimit = 10s;
 constexpr auto kReadyLimit = 60s; ///< more than its own limits add up to
 constexpr auto kLook = 2ms;       ///< between two looks at something that tells nobody
 constexpr std::size_t kErrorsTold = 3;
@@ -141,7 +142,8 @@ std::string Served::wait_until_ready() {
       ports_.erase(ports_.begin()); // the demultiplexed one
       return {};
     }
-    if (auto ended = ended_early(); !ended.empty()) {
+    if (ended_within(0ms)) {
+      const auto ended = ended_early();
       const auto refused = behind(log(), "refused: ");
       return refused.empty() ? "while it was started " + ended : refused.front();
     }
@@ -234,7 +236,8 @@ std::string Served::end(std::chrono::milliseconds limit) {
 }
 
 std::string Served::ended_early() {
-  if (!ended_within(0ms)) return {};
+  // One that crashes answers no more for a while before it has ended.
+  if (!ended_within(plugin().empty() ? kDyingLimit : 0s)) return {};
   const auto how = verdict(reap());
   return how.empty() ? "it ended by itself" : how;
 }

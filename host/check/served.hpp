@@ -75,7 +75,8 @@ public:
   /// Waits for its end: empty when it was orderly, else a clause: "it crashed with SIGSEGV".
   [[nodiscard]] std::string end(std::chrono::milliseconds limit);
 
-  /// How it has ended by itself, as end() says it; empty while it runs.
+  /// How it has ended by itself, as end() says it; empty while it runs. Waits for one that
+  /// does not answer any more.
   [[nodiscard]] std::string ended_early();
 
   /// What the plugin left behind when it was unloaded, in the host's words: "1 thread left"; one
