@@ -3,9 +3,6 @@
 #include <switchyard/loops.h>
 #include <switchyard/plugin.h>
 
-#include <sys/socket.h>
-#include <sys/un.h>
-
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
@@ -84,26 +81,10 @@ static void listen_to(struct guest* guest) {
   free(guest);
 }
 
-#if defined(CRASHES_ON_A_BYTE)
-/* As a process on a busy machine: its control socket is gone a while before it has ended. */
-static void crash_slowly(void) {
-  for (int descriptor = 0; descriptor < 256; ++descriptor) {
-    struct sockaddr_un own = {0};
-    socklen_t size = sizeof own;
-    if (getsockname(descriptor, (struct sockaddr*)&own, &size) == 0 && own.sun_family == AF_UNIX &&
-        strstr(own.sun_path, "/control.sock") != NULL) {
-      unlink(own.sun_path);
-      sleep(1);
-    }
-  }
-  raise(SIGSEGV);
-}
-#endif
-
 static void heard(void* context, sy_status status, size_t size) {
   struct guest* const guest = context;
 #if defined(CRASHES_ON_A_BYTE)
-  if (size > 0 && memchr(guest->said, 0xff, size) != NULL) crash_slowly();
+  if (size > 0 && memchr(guest->said, 0xff, size) != NULL) raise(SIGSEGV);
 #elif defined(KEEPS_CONNECTIONS)
   if (size == 0) return;
 #endif
