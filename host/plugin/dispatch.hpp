@@ -8,8 +8,8 @@ namespace switchyard::host {
 
 class Instance;
 
-/// Where connections go: what a loop looks up. Immutable; a swap gives every loop another one. The
-/// instances live until no loop has it any more.
+/// Where connections go: what a loop looks up. Immutable; a swap makes another one. The
+/// instances live until no loop goes by it any more.
 struct Dispatch {
   RouteTable routes;
   std::vector<const Instance*> plugins; ///< Route::plugin is a position in it

@@ -439,19 +439,30 @@ void Instance::end_calls_soon(bool all) {
 }
 
 OrRefusal<void> Instance::publish() {
+  const auto again = state_->state == PluginState::Warm;
+  const auto published = publish_quietly();
+  if (published) announce(again);
+  return published;
+}
+
+OrRefusal<void> Instance::publish_quietly() {
   auto& s = *state_;
   BOOST_ASSERT(
       s.state == PluginState::Started || s.state == PluginState::Warm ||
       s.state == PluginState::Quiesced);
   if (auto published = s.interfaces->publish(); !published) return published;
-  const auto again = std::exchange(s.state, PluginState::Serving) == PluginState::Warm;
+  s.state = PluginState::Serving;
   s.services->serves = true;
+  return {};
+}
+
+void Instance::announce(bool again) const {
+  const auto& s = *state_;
   const auto& manifest = s.verified->manifest;
   s.log(
       SY_LOG_INFO,
       (again ? "serving again id=" : "serving id=") + manifest.id + " version=" + manifest.version +
           " generation=" + std::to_string(s.generation) + " sha256=" + s.file->sha256());
-  return {};
 }
 
 void Instance::stand_aside() noexcept {

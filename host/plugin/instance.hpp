@@ -133,6 +133,10 @@ public:
   /// may do so already: publish the generation before again, or fail() this one.
   OrRefusal<void> publish();
 
+  /// publish() without its line in the log, which may have to wait: announce() writes that later.
+  OrRefusal<void> publish_quietly();
+  void announce(bool again = false) const;
+
   /// Serving → Warm: another generation has published. A Quiesced one stays that.
   void stand_aside() noexcept;
 

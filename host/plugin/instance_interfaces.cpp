@@ -63,14 +63,17 @@ OrRefusal<void> InstanceInterfaces::publish() {
 }
 
 OrRefusal<void> InstanceInterfaces::take_registrations(const InstanceInterfaces* before) {
+  auto* const journal = &owner_.shared.journal;
+  const void* const giver = before == nullptr ? nullptr : &before->owner_;
+  // No registrar is called then: a flip need not wait until the control thread has a processor.
+  if (journal->registrations_of(giver).empty() && journal->registrations_of(&owner_).empty()) {
+    static_cast<void>(journal->exchange(giver, &owner_));
+    return {};
+  }
   const auto clause = std::make_shared<std::optional<std::string>>();
-  const auto exchanged = call_(
-      "exchange()",
-      [clause,
-       before = before == nullptr ? nullptr : &before->owner_,
-       after = &owner_,
-       journal = &owner_.shared.journal](sy_error*) -> sy_status {
-        *clause = journal->exchange(before, after);
+  const auto exchanged =
+      call_("exchange()", [clause, giver, after = &owner_, journal](sy_error*) -> sy_status {
+        *clause = journal->exchange(giver, after);
         return SY_OK;
       });
   if (!exchanged) return exchanged;

@@ -384,6 +384,7 @@ Reloads::Reload::Fault Reloads::Reload::change_hands() {
       auto done = exclusive ? hand_over(fresh) : OrRefusal<void>{};
       if (done) done = host::change_hands(reloads_.around.plugins, *fresh.plugin);
       if (!done) return at(*fresh.wanted, done);
+      fresh.generation->announce();
       changed_.push_back(&fresh);
     }
   }

@@ -183,6 +183,7 @@ public:
         server_.plugins(),
         server_.services(),
         *records_,
+        [this] { server_.switch_routes(); },
         [this] { return server_.follow_plugins(); },
         [this](const Instance& plugin, std::uint32_t protocol, FileDescriptor socket) {
           server_.give_trial(plugin, protocol, std::move(socket));

@@ -19,7 +19,8 @@ namespace {
 
 /// Where a connection goes, and the tag that said so; -1: something else did.
 struct Way {
-  const Route* route;
+  const Dispatch* dispatch;
+  const Route* route; ///< of that dispatch
   std::int32_t tag;
 };
 
@@ -31,9 +32,12 @@ net::awaitable<sy_status> accept_tls(Connection& connection, ssl_ctx_st* context
       std::make_unique<TlsSession>(context, connection.socket(), TlsSession::Role::Server));
 }
 
-Found routed(const Route* route, std::int32_t tag = -1) {
+/// By what `look_up`, a function of RouteTable, finds for `key` now.
+Found routed(const LoopStages& loop, auto look_up, const auto& key, std::int32_t tag = -1) {
+  const auto& dispatch = loop.dispatch->current();
+  const Route* route = (dispatch.routes.*look_up)(key);
   if (route == nullptr) return CloseReason::UnknownProtocol;
-  return Way{route, tag};
+  return Way{&dispatch, route, tag};
 }
 
 /// What a connection begins with, whatever a reload brings meanwhile.
@@ -53,7 +57,7 @@ find_route(Connection& connection, const LoopStages& loop, const Beginning& begu
   if (opening->native_tls) {
     const auto status = co_await accept_tls(connection, tls.server(ServerTls::Native));
     if (status != SY_OK) co_return opening_failure(status);
-    co_return routed(loop.dispatch->routes.by_alpn(connection.tls()->alpn()));
+    co_return routed(loop, &RouteTable::by_alpn, connection.tls()->alpn());
   }
   if (opening->tag == sniff::kTlsTag) {
     const auto status = co_await accept_tls(connection, tls.server(ServerTls::Tagged));
@@ -62,7 +66,7 @@ find_route(Connection& connection, const LoopStages& loop, const Beginning& begu
     if (!inner) co_return inner.error();
     if (inner->tag == sniff::kTlsTag || inner->tag == sniff::kTlsInsecureTag)
       co_return CloseReason::TlsInTls;
-    co_return routed(loop.dispatch->routes.by_tag(inner->tag), inner->tag);
+    co_return routed(loop, &RouteTable::by_tag, inner->tag, inner->tag);
   }
   if (opening->tag == sniff::kTlsInsecureTag) {
     const auto status = co_await accept_tls(connection, tls.server(ServerTls::Insecure));
@@ -70,7 +74,7 @@ find_route(Connection& connection, const LoopStages& loop, const Beginning& begu
   } else if (begun.config->tls && begun.config->tls->verify_incoming) {
     co_return CloseReason::TlsRequired;
   }
-  co_return routed(loop.dispatch->routes.by_tag(opening->tag), opening->tag);
+  co_return routed(loop, &RouteTable::by_tag, opening->tag, opening->tag);
 }
 
 /// A listener of one protocol: the first byte is looked at only when all there is must be TLS.
@@ -84,7 +88,7 @@ find_own_route(Connection& connection, const LoopStages& loop, const Beginning& 
     const auto status = co_await accept_tls(connection, begun.tls->listener(begun.listener));
     if (status != SY_OK) co_return opening_failure(status);
   }
-  co_return routed(loop.dispatch->routes.by_protocol(config.protocol));
+  co_return routed(loop, &RouteTable::by_protocol, config.protocol);
 }
 
 /// From the first byte to the plugin. The result is the reason to close it, or nothing when a
@@ -98,8 +102,8 @@ open(Connection& connection, const LoopStages& loop, Beginning begun) {
   if (connection.expired()) co_return loop.openings.reason();
   if (!route) co_return route.error();
   connection.leave_opening();
-  // Nothing else has run on this loop since the route was found: it is of this dispatch.
-  co_return give_to_plugin(connection, *route->route, route->tag, *loop.dispatch);
+  // Nothing else has run on this loop since the route was found: its dispatch is still there.
+  co_return give_to_plugin(connection, *route->route, route->tag, *route->dispatch);
 }
 
 } // namespace

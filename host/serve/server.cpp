@@ -146,6 +146,7 @@ std::vector<std::string> Server::start() {
       [tls = prepared->tls](const std::string& name) { return tls->covers(name); });
   for (const auto& stages : loops_) {
     stages->tls = prepared->tls;
+    stages->dispatch = &dispatch_;
     stages->loop.start();
   }
   std::vector<ConnectionOwner*> owners;
@@ -226,19 +227,18 @@ std::optional<std::string> Server::follow(Prepared prepared) {
     names.push_back(*names_used_.insert(listener.name).first);
   limit_.set(connection_cap(config_), config_.limits.connections_per_client);
 
-  const auto stuck =
-      on_each_loop([this, now, before = before.config, names, dispatch = plugins_->dispatch()](
-                       LoopStages& loop) {
-        if (now.config != before) leave_listeners(loop, now.listening);
-        loop.config = now.config;
-        loop.tls = now.tls;
-        loop.dispatch = dispatch;
-        loop.listener_names = names;
-        if (now.config == before) return;
-        loop.openings.set_limit(now.config->limits.handshake_timeout);
-        loop.loop.set_spin(now.config->limits.spin);
-        start_accepting(loop, now.listening);
-      });
+  switch_routes();
+  const auto stuck = on_each_loop([this, now, before = before.config, names](LoopStages& loop) {
+    if (now.config != before) leave_listeners(loop, now.listening);
+    loop.config = now.config;
+    loop.tls = now.tls;
+    loop.listener_names = names;
+    if (now.config == before) return;
+    loop.openings.set_limit(now.config->limits.handshake_timeout);
+    loop.loop.set_spin(now.config->limits.spin);
+    start_accepting(loop, now.listening);
+  });
+  if (!stuck) dispatch_.settled();
   const auto log = log_.component("listen");
   for (std::size_t i = 0; i < now.listening.size(); ++i) {
     if (now.listening.fresh(i))
@@ -348,8 +348,9 @@ Server::End Server::shut_down_now() {
     for (const auto& acceptor : loop.acceptors)
       acceptor->drain_and_close();
     loop.openings.expire_all();
-    loop.dispatch = std::make_shared<const Dispatch>(); // what it led to is about to go
   });
+  dispatch_.set(std::make_shared<const Dispatch>()); // what it led to is about to go
+  on_each_loop_or_exit([](LoopStages&) {});
   plugins_->stop();
   const auto retained = [](const auto& plugin) { return plugin->retained() != 0; };
   const auto code_left = std::ranges::any_of(plugins_->plugins(), retained) ||

@@ -92,8 +92,11 @@ public:
 
   [[nodiscard]] Services& services() noexcept { return services_; }
 
-  /// Gives every loop the routes of the generations that serve now. A sentence when that fails;
-  /// some loops may have them then.
+  /// New connections go to the generations that serve now, on all loops, in one step.
+  void switch_routes() { dispatch_.set(plugins_->dispatch()); }
+
+  /// switch_routes(), and returns when no loop leads anywhere else any more and all offer the names
+  /// of ALPN that go with them. A sentence of a loop that has had no turn in time.
   [[nodiscard]] std::optional<std::string> follow_plugins();
 
   /// Gives `socket`, one end of a pair, to `plugin`, which may not serve yet, as a connection of
@@ -131,6 +134,7 @@ private:
   std::set<std::string, std::less<>> names_used_; // of listeners: connections may refer to them
   ConnectionLimit limit_;
   ServerNames server_names_; // older than what asks it: sessions of TLS
+  DispatchSwitch dispatch_;  // older than the loops
   Loops loops_;
   Prepared in_use_; // what the loops have
   sy_loops loop_service_;

@@ -3,7 +3,7 @@
 #include <host/connection/owner.hpp>
 #include <host/listen/acceptor.hpp>
 #include <host/loop/loop.hpp>
-#include <host/plugin/dispatch.hpp>
+#include <host/serve/dispatch_switch.hpp>
 #include <host/serve/refusal_log.hpp>
 #include <host/serve/resolver.hpp>
 #include <host/sniff/opening_deadlines.hpp>
@@ -46,7 +46,7 @@ struct LoopStages {
   std::vector<std::shared_ptr<Acceptor>> acceptors; ///< parallel to config->listeners
   std::vector<std::string_view> listener_names; ///< the same; the texts live as long as the loop
   std::shared_ptr<const TlsContexts> tls; ///< replaced, on the loop, when certificates are reloaded
-  std::shared_ptr<const Dispatch> dispatch; ///< the same when a plugin is swapped
+  const DispatchSwitch* dispatch = nullptr; ///< of all loops; null where nothing is routed
   bool on_trial = false; ///< a plugin is being given a trial connection: what it adopts is of that
 };
 

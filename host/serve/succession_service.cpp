@@ -20,9 +20,10 @@ std::optional<Heir> heir_of(const sy_host* host, const Connection& connection) {
   const auto& giver = InstanceServices::of(host);
   const auto* loop = current_loop(host);
   if (loop == nullptr || loop->dispatch == nullptr || !giver.lineage) return std::nullopt;
-  const auto* route = loop->dispatch->routes.by_protocol(connection.protocol());
+  const auto& dispatch = loop->dispatch->current();
+  const auto* route = dispatch.routes.by_protocol(connection.protocol());
   if (route == nullptr) return std::nullopt;
-  const auto& generation = *loop->dispatch->plugins[route->plugin];
+  const auto& generation = *dispatch.plugins[route->plugin];
   const auto& taker = generation.services();
   const auto fits = &taker != &giver && !taker.draining && taker.manifest_id == giver.manifest_id &&
                     taker.lineage && taker.lineage->format == giver.lineage->format;

@@ -77,7 +77,7 @@ OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin
   if (replaces) {
     if (auto taken = fresh.take_registrations(&before); !taken) return taken;
   }
-  if (auto published = fresh.publish(); !published) {
+  if (auto published = fresh.publish_quietly(); !published) {
     if (serves) {
       before.stand_aside();
       static_cast<void>(before.publish()); // its place was kept
@@ -95,15 +95,21 @@ void change_hands_back(Generations& plugin) {
   plugin.demote();
 }
 
-OrRefusal<void> flip(const SwapSurroundings& around, Generations& plugin) {
+OrRefusal<std::chrono::microseconds> flip(const SwapSurroundings& around, Generations& plugin) {
+  const auto begun = std::chrono::steady_clock::now();
   const auto replaces = plugin.serving().state() == PluginState::Serving;
-  if (auto changed = change_hands(around, plugin); !changed) return changed;
-  const auto stuck = reroute(around);
-  if (!stuck || !replaces) return {};
+  if (auto changed = change_hands(around, plugin); !changed) return changed.error();
+  around.plugins.reroute();
+  around.switch_routes();
+  const auto took = std::chrono::steady_clock::now() - begun;
 
   auto& fresh = plugin.serving();
+  fresh.announce();
+  const auto stuck = around.follow_plugins();
+  if (!stuck || !replaces) return std::chrono::duration_cast<std::chrono::microseconds>(took);
+
   change_hands_back(plugin);
-  static_cast<void>(reroute(around)); // the stuck loop takes both, in this order
+  static_cast<void>(reroute(around)); // it is stuck still
   fresh.give_up("a loop that is stuck may still lead to it");
   return refuse(LoopStuck, plugin.name(), {*stuck});
 }

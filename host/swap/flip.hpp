@@ -3,6 +3,8 @@
 #include <host/plugin/refusal.hpp>
 #include <host/swap/surroundings.hpp>
 
+#include <chrono>
+
 namespace switchyard::host {
 
 class Generations;
@@ -10,16 +12,18 @@ class Instance;
 
 /// The candidate of `plugin` takes over what the generation that serves has registered with others,
 /// leases on its interfaces, and its role; that one is warm then. New connections still go to the
-/// warm one, until loops follow. On failure all is as before.
+/// warm one, and the log does not know yet (Instance::announce()). On failure all is as before.
 [[nodiscard]] OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin);
 
 /// Undoes it: the warm generation has it all again, and the one after it leaves.
 void change_hands_back(Generations& plugin);
 
 /// The candidate of `plugin` takes the place of the generation that serves, which is warm then:
-/// change_hands(), and new connections, each in one step. On failure all is as before, but for a
+/// change_hands(), and new connections, each in one step. Tells how long these took, and returns
+/// when no loop is on its way to the warm one any more. On failure all is as before, but for a
 /// candidate that a stuck loop may still lead to.
-[[nodiscard]] OrRefusal<void> flip(const SwapSurroundings& around, Generations& plugin);
+[[nodiscard]] OrRefusal<std::chrono::microseconds>
+flip(const SwapSurroundings& around, Generations& plugin);
 
 /// The warm generation serves again, and the one after it leaves. False when a loop that is stuck
 /// may still lead to that one.

@@ -26,7 +26,10 @@ struct SwapSurroundings {
   Services& services;
   SwapRecords& records; ///< what the next start will know
 
-  /// Gives every loop PluginSet::dispatch(), and returns when they have it; else a sentence.
+  /// New connections go by PluginSet::dispatch(), on all loops, in one step. Waits for nothing.
+  std::function<void()> switch_routes;
+
+  /// The same, and returns when no loop goes by one of before any more; else a sentence.
   std::function<std::optional<std::string>()> follow_plugins;
 
   /// Gives `plugin`, active and perhaps without a route to it, one end of a socket pair as a

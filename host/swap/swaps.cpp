@@ -161,8 +161,9 @@ OrRefusal<void> Swaps::Swap::flip() {
   flipped_ = Clock::now();
   const auto done = host::flip(swaps_.around, plugin_);
   pause_ = std::chrono::duration_cast<std::chrono::microseconds>(hand_over_.pause());
-  flip_time_ = std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - flipped_);
-  return done;
+  if (!done) return done.error();
+  flip_time_ = *done;
+  return {};
 }
 
 void Swaps::Swap::happen(SwapEvent event, const Refusal& why) {

@@ -55,7 +55,7 @@ protected:
     set.emplace(yard.config, yard.services, LoopServices{});
     static_cast<void>(set->start());
     const SwapSurroundings around{
-        context, yard.config, *set, yard.services, records, [] { return std::nullopt; }};
+        context, yard.config, *set, yard.services, records, [] {}, [] { return std::nullopt; }};
     swaps.emplace(around);
     reloads.emplace(ReloadSurroundings{
         around,

@@ -29,10 +29,18 @@ protected:
       yard.put_and_enable(fixture);
     set.emplace(yard.config, yard.services, LoopServices{});
     ASSERT_THAT(texts(set->start()), IsEmpty());
-    swaps.emplace(SwapSurroundings{context, yard.config, *set, yard.services, records, [this] {
-                                     ++follows;
-                                     return stuck;
-                                   }});
+    swaps.emplace(SwapSurroundings{
+        context,
+        yard.config,
+        *set,
+        yard.services,
+        records,
+        [this] { switched = set->dispatch(); },
+        [this] {
+          waited_unswitched += switched != set->dispatch();
+          ++follows;
+          return stuck;
+        }});
   }
 
   /// The answer to a reply: the sentence of a refusal, or "" and the lines in `phases`.
@@ -62,7 +70,9 @@ protected:
   std::optional<Swaps> swaps;
   std::vector<std::string> phases;
   json::object last;
+  std::shared_ptr<const Dispatch> switched;
   int follows = 0;
+  int waited_unswitched = 0; ///< for the loops, while they had to go by the routes of before
   std::optional<std::string> stuck;
 };
 
@@ -75,6 +85,7 @@ TEST_F(Swapping, PutsOneGenerationInThePlaceOfAnotherAndUnloadsIt) {
       phases,
       ElementsAre("verified", "planned", "probed", "started", "activated", "healthy", "flipped"));
   EXPECT_EQ(follows, 1);
+  EXPECT_EQ(waited_unswitched, 0);
   auto& serving = plugin("tag_64").serving();
   EXPECT_EQ(serving.generation(), 2U);
   EXPECT_EQ(set->dispatch()->plugins[1], &serving);
