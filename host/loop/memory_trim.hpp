@@ -9,7 +9,7 @@
 
 namespace switchyard::host {
 
-/// Gives back to the system what connections have freed, once many of them have gone: by itself the
+/// Gives back to the system what connections have freed, once they have gone: by itself the
 /// allocator does so at the end of its heap only. At most once a second. On its loop.
 class MemoryTrim {
 public:
@@ -19,7 +19,7 @@ public:
 
   void ended() {
     policy_.ended();
-    if (!armed_ && policy_.due()) arm();
+    if (!armed_ && policy_.ebbed()) arm();
   }
 
   /// Opened and not ended.
@@ -33,6 +33,7 @@ private:
 
   TrimPolicy policy_;
   Timer timer_;
+  std::size_t touched_ = 0; ///< bytes, by the loop's thread until the last trim
   bool armed_ = false;
 };
 

@@ -8,7 +8,8 @@
 namespace switchyard::host {
 
 /// Decides when it is worth giving freed memory back to the system: once half of the connections of
-/// a peak have gone, so that the work is in proportion to what came and went. Pure.
+/// a peak have gone, and they were many or memory was taken meanwhile, so that the work is in
+/// proportion to what came and went. Pure.
 class TrimPolicy {
 public:
   void opened() noexcept { peak_ = std::max(peak_, ++open_); }
@@ -20,8 +21,12 @@ public:
 
   [[nodiscard]] std::size_t open() const noexcept { return open_; }
 
-  [[nodiscard]] bool due() const noexcept {
-    return open_ <= peak_ / 2 && peak_ - open_ >= kWorthwhile;
+  /// Half of the peak has gone: due() is worth asking.
+  [[nodiscard]] bool ebbed() const noexcept { return open_ < peak_ && open_ <= peak_ / 2; }
+
+  /// `taken`: bytes that have become resident since it was done last.
+  [[nodiscard]] bool due(std::size_t taken) const noexcept {
+    return ebbed() && (peak_ - open_ >= kWorthwhile || taken >= kWorthwhileBytes);
   }
 
   /// It was done: the peak counts from here.
@@ -29,6 +34,7 @@ public:
 
   static constexpr std::size_t kWorthwhile =
       16; // 32 KiB of silent connections, but of TLS half a MiB
+  static constexpr std::size_t kWorthwhileBytes = 1 << 20;
 
 private:
   std::size_t open_ = 0;

@@ -20,21 +20,34 @@ void end(TrimPolicy& policy, std::size_t count) {
 TEST(TrimPolicy, IsDueOnceHalfOfThePeakHasGone) {
   TrimPolicy policy;
   open(policy, 1'000);
-  EXPECT_FALSE(policy.due());
+  EXPECT_FALSE(policy.due(0));
   end(policy, 499);
-  EXPECT_FALSE(policy.due());
+  EXPECT_FALSE(policy.due(0));
   end(policy, 1);
-  EXPECT_TRUE(policy.due());
+  EXPECT_TRUE(policy.due(0));
 }
 
 TEST(TrimPolicy, IsNotDueForAFew) {
   TrimPolicy policy;
   open(policy, kWorthwhile - 1);
   end(policy, kWorthwhile - 1);
-  EXPECT_FALSE(policy.due());
+  EXPECT_FALSE(policy.due(0));
   open(policy, kWorthwhile);
   end(policy, kWorthwhile);
-  EXPECT_TRUE(policy.due());
+  EXPECT_TRUE(policy.due(0));
+}
+
+TEST(TrimPolicy, IsDueForOneThatTookMuchOnceItHasGone) {
+  constexpr auto kMuch = TrimPolicy::kWorthwhileBytes;
+  TrimPolicy policy;
+  EXPECT_FALSE(policy.due(kMuch));
+  open(policy, 1);
+  EXPECT_FALSE(policy.due(kMuch));
+  end(policy, 1);
+  EXPECT_FALSE(policy.due(kMuch - 1));
+  EXPECT_TRUE(policy.due(kMuch));
+  policy.trimmed();
+  EXPECT_FALSE(policy.due(kMuch));
 }
 
 TEST(TrimPolicy, IsNotDueWhileOthersCome) {
@@ -42,7 +55,7 @@ TEST(TrimPolicy, IsNotDueWhileOthersCome) {
   open(policy, 1'000);
   for (int i = 0; i < 10'000; ++i) {
     end(policy, 100);
-    EXPECT_FALSE(policy.due());
+    EXPECT_FALSE(policy.due(0));
     open(policy, 100);
   }
 }
@@ -52,7 +65,7 @@ TEST(TrimPolicy, IsNoLongerDueWhenTheyCameBack) {
   open(policy, 1'000);
   end(policy, 1'000);
   open(policy, 501);
-  EXPECT_FALSE(policy.due());
+  EXPECT_FALSE(policy.due(0));
 }
 
 TEST(TrimPolicy, CountsFromTheLastTime) {
@@ -60,11 +73,11 @@ TEST(TrimPolicy, CountsFromTheLastTime) {
   open(policy, 1'000);
   end(policy, 600);
   policy.trimmed();
-  EXPECT_FALSE(policy.due());
+  EXPECT_FALSE(policy.due(0));
   end(policy, 199);
-  EXPECT_FALSE(policy.due());
+  EXPECT_FALSE(policy.due(0));
   end(policy, 1);
-  EXPECT_TRUE(policy.due());
+  EXPECT_TRUE(policy.due(0));
   EXPECT_EQ(policy.open(), 200);
 }
 
