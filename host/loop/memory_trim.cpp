@@ -3,7 +3,9 @@
 #include <sys/resource.h>
 
 #include <chrono>
+#include <cstdlib>
 #include <malloc.h>
+#include <mutex>
 #include <unistd.h>
 
 namespace switchyard::host {
@@ -16,6 +18,21 @@ std::size_t touched() noexcept {
   return static_cast<std::size_t>(used.ru_minflt * ::sysconf(_SC_PAGESIZE));
 }
 
+/// malloc_trim() leaves the end of a thread's heap alone. Only the free() of a large block cuts it,
+/// and only above a threshold that glibc raises whenever it has unmapped one. To set the threshold
+/// ends that for good, so both are left where buffers of some MiB would have brought them.
+void trim_own_end() {
+  constexpr std::size_t kLargeBlock = 64 << 10;
+  constexpr int kMapped = 4 << 20;
+  static std::mutex thresholds;
+  const std::lock_guard lock{thresholds};
+  ::mallopt(M_TRIM_THRESHOLD, 0);
+  void* volatile block = std::malloc(kLargeBlock); // or the compiler drops both calls
+  std::free(block);
+  ::mallopt(M_TRIM_THRESHOLD, 2 * kMapped);
+  ::mallopt(M_MMAP_THRESHOLD, kMapped);
+}
+
 } // namespace
 
 void MemoryTrim::arm() {
@@ -24,11 +41,12 @@ void MemoryTrim::arm() {
   timer_.async_wait([this](boost::system::error_code error) {
     if (error) return; // the loop is going away, and this with it
     armed_ = false;
-    const auto now = touched();
-    if (!policy_.due(now - touched_)) return;
+    const auto taken = touched() - touched_;
+    if (!policy_.due(taken)) return;
     ::malloc_trim(0);
-    policy_.trimmed();
-    touched_ = now;
+    trim_own_end();
+    policy_.trimmed(taken);
+    touched_ += taken;
   });
 }
 

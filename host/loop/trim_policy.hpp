@@ -26,11 +26,16 @@ public:
 
   /// `taken`: bytes that have become resident since it was done last.
   [[nodiscard]] bool due(std::size_t taken) const noexcept {
-    return ebbed() && (peak_ - open_ >= kWorthwhile || taken >= kWorthwhileBytes);
+    return ebbed() &&
+           (peak_ - open_ >= kWorthwhile || taken >= kWorthwhileBytes || open_ < holders_);
   }
 
-  /// It was done: the peak counts from here.
-  void trimmed() noexcept { peak_ = open_; }
+  /// It was done: the peak counts from here. What was `taken` may be with those that are still
+  /// open.
+  void trimmed(std::size_t taken) noexcept {
+    if (taken >= kWorthwhileBytes || holders_ > 0) holders_ = open_;
+    peak_ = open_;
+  }
 
   static constexpr std::size_t kWorthwhile =
       16; // 32 KiB of silent connections, but of TLS half a MiB
@@ -39,6 +44,7 @@ public:
 private:
   std::size_t open_ = 0;
   std::size_t peak_ = 0;
+  std::size_t holders_ = 0; ///< open at the last time, and one of them may have taken much
 };
 
 } // namespace switchyard::host

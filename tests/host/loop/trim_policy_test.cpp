@@ -46,8 +46,24 @@ TEST(TrimPolicy, IsDueForOneThatTookMuchOnceItHasGone) {
   end(policy, 1);
   EXPECT_FALSE(policy.due(kMuch - 1));
   EXPECT_TRUE(policy.due(kMuch));
-  policy.trimmed();
+  policy.trimmed(kMuch);
   EXPECT_FALSE(policy.due(kMuch));
+}
+
+TEST(TrimPolicy, IsDueAgainWhenWhoTookMuchWasStillThere) {
+  TrimPolicy policy;
+  open(policy, 2);
+  end(policy, 1);
+  policy.trimmed(TrimPolicy::kWorthwhileBytes);
+  open(policy, 1);
+  end(policy, 1);
+  EXPECT_FALSE(policy.due(0)) << "another one has come and gone";
+  end(policy, 1);
+  EXPECT_TRUE(policy.due(0));
+  policy.trimmed(0);
+  open(policy, 1);
+  end(policy, 1);
+  EXPECT_FALSE(policy.due(0));
 }
 
 TEST(TrimPolicy, IsNotDueWhileOthersCome) {
@@ -72,7 +88,7 @@ TEST(TrimPolicy, CountsFromTheLastTime) {
   TrimPolicy policy;
   open(policy, 1'000);
   end(policy, 600);
-  policy.trimmed();
+  policy.trimmed(0);
   EXPECT_FALSE(policy.due(0));
   end(policy, 199);
   EXPECT_FALSE(policy.due(0));
