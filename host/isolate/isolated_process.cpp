@@ -78,6 +78,7 @@ IsolatedProcess::start(const std::string& request, std::size_t loops, Clock::tim
 bool IsolatedProcess::send(const Message& message, int descriptor, Clock::time_point until) {
   for (;;) {
     const auto sent = control_.send(message, descriptor);
+    if (sent == Channel::Sent::Never) closed_ = true;
     if (sent != Channel::Sent::Later) return sent == Channel::Sent::Whole;
     pollfd writable{control_.descriptor(), POLLOUT, 0};
     if (::poll(&writable, 1, milliseconds_until(until)) <= 0) return false;
@@ -86,7 +87,7 @@ bool IsolatedProcess::send(const Message& message, int descriptor, Clock::time_p
 
 boost::system::result<Answer, std::string>
 IsolatedProcess::exchange(const Call& call, Clock::time_point until) {
-  if (!send(call, -1, until)) return std::string{"a call that it did not take"};
+  if (!send(call, -1, until)) return std::string{has_ended() ? "" : "a call that it did not take"};
   for (;;) {
     std::array<pollfd, 3> streams{
         {{control_.descriptor(), POLLIN, 0},

@@ -41,5 +41,18 @@ TEST(IsolatedProcess, HasEndedByItselfWhenItEndsWithoutAnAnswer) {
   EXPECT_EQ(answer.error(), "");
 }
 
+TEST(IsolatedProcess, IsTakenToEndWhenACallFindsItsChannelClosed) {
+  IsolatedProcess process{tests::source("tests/host/isolate/closes_its_channel"), {}};
+  const auto until = IsolatedProcess::Clock::now() + std::chrono::minutes{1};
+  ASSERT_EQ(process.start("", 0, until), std::nullopt);
+  siginfo_t seen{};
+  ASSERT_EQ(::waitid(P_PID, static_cast<id_t>(process.id()), &seen, WSTOPPED), 0);
+
+  const auto answer = process.exchange({Function::Stop}, until);
+  ASSERT_TRUE(answer.has_error());
+  EXPECT_EQ(answer.error(), "");
+  EXPECT_EQ(process.end(), "the end of its channel");
+}
+
 } // namespace
 } // namespace switchyard::host
