@@ -343,10 +343,13 @@ class Dials(Peered):
         self.assertEqual(self.stranger.answer_to("00000002", **told), 0)
         self.assertEqual(list(self.here.ask("PeeringRead", Name="there").Peering.PeerServerAddresses), more)
 
-        self.here.export("there", "db")
-        self.here.register(name="db", instance="db1")
+        # Subscribed first: a subscription that follows the export may be there before the exporter has seen that.
         self.stranger.say(request={"PeerID": peer, "ResourceURL": SERVICES})
-        self.assertEqual([self.stranger.hears("response")["ResourceID"] for _ in range(2)], ["exported-service-list", "db"])
+        self.assertEqual(self.stranger.hears("response")["ResourceID"], "exported-service-list")
+        self.here.register(name="db", instance="db1")
+        self.here.export("there", "db")
+        self.assertEqual(self.stranger.hears("response")["Resource"], resource(NAMES, Services=["db"]))
+        self.assertEqual(self.stranger.hears("response")["ResourceID"], "db")
 
         self.stranger.say(terminated={})
         self.stranger.hears("ended")
