@@ -109,7 +109,7 @@ OrRefusal<std::chrono::microseconds> flip(const SwapSurroundings& around, Genera
   if (!stuck || !replaces) return std::chrono::duration_cast<std::chrono::microseconds>(took);
 
   change_hands_back(plugin);
-  static_cast<void>(reroute(around)); // it is stuck still
+  static_cast<void>(reroute(around)); // the stuck loop finds the old routes when it goes on
   fresh.give_up("a loop that is stuck may still lead to it");
   return refuse(LoopStuck, plugin.name(), {*stuck});
 }
