@@ -41,7 +41,7 @@ private:
   static constexpr std::uint32_t kMany = 12;
   // About what the cheapest call costs here: no caller waits longer than behind all the others.
   static constexpr Duration kForEach = std::chrono::microseconds{4};
-  static constexpr Duration kLongest = std::chrono::microseconds{500};
+  static constexpr Duration kLongest = std::chrono::microseconds{200};
 
   Duration begun_{};
   Mark period_ = 1;

@@ -28,8 +28,8 @@ struct NetrpcReadPace : testing::Test {
 
 TEST_F(NetrpcReadPace, GrowsWithTheCallersUpToALimit) {
   EXPECT_EQ(after(16, 20us), 64us);
-  EXPECT_EQ(after(64, 20us), 256us);
-  EXPECT_EQ(after(300, 20us), 500us);
+  EXPECT_EQ(after(40, 20us), 160us);
+  EXPECT_EQ(after(300, 20us), 200us);
 }
 
 TEST_F(NetrpcReadPace, LetsNobodyWaitAmongFewOrSlowCallers) {
