@@ -1,5 +1,6 @@
 #pragma once
 
+#include <host/loop/rush_policy.hpp>
 #include <host/loop/spin_policy.hpp>
 
 #include <boost/asio/io_context.hpp>
@@ -37,6 +38,9 @@ public:
   /// that a timer brings what follows: the loop does not poll after it. On the loop.
   void share_turn() noexcept { shared_ = true; }
 
+  /// Says that this turn has accepted a connection. On the loop.
+  void count_accepted() noexcept { ++accepted_; }
+
   /// Changes how long it polls. On the loop.
   void set_spin(std::chrono::microseconds spin) noexcept { policy_ = SpinPolicy{spin}; }
 
@@ -55,7 +59,9 @@ private:
   boost::asio::executor_work_guard<Executor> work_{context_.get_executor()};
   std::thread thread_;
   SpinPolicy policy_;
-  bool shared_ = false; // the turn that runs
+  RushPolicy rush_;
+  bool shared_ = false;        // the turn that runs
+  std::uint32_t accepted_ = 0; // in it
 };
 
 } // namespace switchyard::host

@@ -109,6 +109,7 @@ open(Connection& connection, const LoopStages& loop, Beginning begun) {
 } // namespace
 
 void serve(Accepted accepted, const Acceptor& acceptor, LoopStages& loop, ConnectionLimit& limit) {
+  loop.loop.count_accepted();
   auto [slot, refusal] = limit.try_acquire(accepted.peer.address());
   if (!slot) {
     ::close(accepted.socket);

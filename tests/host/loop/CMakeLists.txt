@@ -1,4 +1,4 @@
-set(sources descriptor_blocks_test.cpp spin_policy_test.cpp trim_policy_test.cpp)
+set(sources descriptor_blocks_test.cpp loop_test.cpp rush_policy_test.cpp spin_policy_test.cpp trim_policy_test.cpp)
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize") # those bring an allocator of their own
   list(APPEND sources memory_trim_test.cpp)
 endif()
