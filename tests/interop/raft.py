@@ -5,6 +5,7 @@ INTEROP_RAFT is the Go program in raft/, built. What is acknowledged must be the
 commands that a state machine has applied says that the histories are the same."""
 
 import contextlib
+import functools
 import json
 import math
 import os
@@ -20,6 +21,7 @@ import linearizability
 from linearizability import Operation
 from raft_nodes import HEARTBEAT, LIMIT, Cluster, Go, Ours, Refused, pause, resume, until
 from raft_written import COMMANDS, ClusterTest
+from road import Road
 
 from certificates import SERVER_NAMES, Authority, client_context  # the path is set by raft_nodes
 from server import PLUGINS, SOAK, command
@@ -151,18 +153,21 @@ class Raft(ClusterTest):
 
     def test_a_pipeline_fills_while_a_server_stands_still(self):
         """So many requests are on their way before the first is answered: then all are, in their order."""
-        with Cluster(self.directory, [Go, Ours, Ours], ours={"max_pipeline": PIPELINE}, road=self.road) as cluster:
+        counting = functools.partial(Road, self, words=(b"PrevLogEntry", b"NoRetryBackoff"))  # fields of AppendEntries
+        with Cluster(self.directory, [Go, Ours, Ours], ours={"max_pipeline": PIPELINE}, road=counting) as cluster:
             theirs, ours = cluster.nodes[:2]
             for leader, still in ((theirs, ours), (ours, theirs)):
                 cluster.lead(leader)
                 self.write(cluster, 3)
                 cluster.settle()
-                still.road.word = b"PrevLogEntry"  # one a request
                 pause(still)
                 cluster.nodes.remove(still)
                 try:
                     self.write(cluster, 200)
-                    until(lambda road=still.road: road.words == PIPELINE, f"{PIPELINE} requests sent ahead")
+                    until(
+                        lambda road=still.road: road.unanswered == PIPELINE,
+                        lambda road=still.road: f"{PIPELINE} requests sent ahead, not {road.unanswered}: {cluster.states()}",
+                    )
                 finally:
                     resume(still)
                 cluster.nodes.append(still)

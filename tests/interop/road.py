@@ -10,13 +10,14 @@ ADDRESS = re.compile(rb"127(?:\.\d+){3}:\d+")
 
 
 class Road:
-    """Leads from `address` to `target`, both "ip:port". Where it is shut nothing arrives, and nobody is told."""
+    """Leads from `address` to `target`, both "ip:port". Where it is shut nothing arrives, and nobody is told.
+    `words`: one that each request to the target has once, and one that each answer has."""
 
-    def __init__(self, test, target):
+    def __init__(self, test, target, words=(None, None)):
         ip, _, port = target.rpartition(":")
         self.target = ip, int(port)
         self.pace = math.inf  # bytes a second that a connection carries at most
-        self.word = None  # is counted in what goes to the target: `words`
+        self.words = words
         self.connections, self.stopped, self.news = [], set(), threading.Condition()
         self.listener = test.enterContext(socket.create_server(("127.0.0.1", 0)))
         self.address = "{}:{}".format(*self.listener.getsockname())
@@ -27,9 +28,9 @@ class Road:
         return sum(connection.passed for connection in self.connections)
 
     @property
-    def words(self):
-        """Of the connection that has carried most of them."""
-        return max(connection.words for connection in self.connections)
+    def unanswered(self):
+        """Requests, of the open connection that has most of them."""
+        return max((each.requests.count - each.answers.count for each in self.connections if each.open), default=0)
 
     def shut(self, sender=None):
         """To the server that names this address before any other, or to all."""
@@ -48,29 +49,41 @@ class Road:
                 self.connections.append(Connection(self, near))
 
 
+class Occurrences:
+    """Of a word in a stream of bytes, however that is cut."""
+
+    def __init__(self, word):
+        self.word, self.count, self.end = word, 0, b""
+
+    def hear(self, said):
+        if self.word:
+            text = self.end + said
+            self.count += text.count(self.word)
+            self.end = text[1 - len(self.word) :]
+
+
 class Connection:
     """One that has come along a road; `passed` is bytes, both ways."""
 
     def __init__(self, road, near):
-        self.road, self.near, self.sender, self.words, self.passed, self.end = road, near, None, 0, 0, b""
+        self.road, self.near, self.sender, self.passed, self.open = road, near, None, 0, True
+        self.requests, self.answers = map(Occurrences, road.words)
         threading.Thread(target=self.join, daemon=True).start()
 
     def join(self):
         with self.near, contextlib.suppress(OSError), socket.create_connection(self.road.target) as far:
-            back = threading.Thread(target=self.carry, args=(far, self.near), daemon=True)
+            back = threading.Thread(target=self.carry, args=(far, self.near, self.answers.hear), daemon=True)
             back.start()
             self.carry(self.near, far, self.hear)
             back.join()
+        self.open = False
 
     def hear(self, said):
-        text = self.end + said
-        if self.sender is None and (found := ADDRESS.search(text)):
+        if self.sender is None and (found := ADDRESS.search(said)):
             self.sender = found[0].decode()
-        if word := self.road.word:
-            self.words += text.count(word)
-            self.end = text[1 - len(word) :]
+        self.requests.hear(said)
 
-    def carry(self, one, other, hear=lambda said: None):
+    def carry(self, one, other, hear):
         road = self.road
         with contextlib.suppress(OSError):
             while said := one.recv(1 << 16):
