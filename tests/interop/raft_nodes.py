@@ -189,10 +189,12 @@ class Go(Node):
         ]  # fmt: skip
         if self.founders:
             command += ["-bootstrap", ",".join(f"{n.name}={n.address}" for n in self.founders)]
-        self.child = subprocess.Popen(
-            [str(word) for word in command], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
-        )  # fmt: skip
-        if not self.child.stdout.readline().startswith("ready"):
+        near, far = socket.socketpair()  # unlike a pipe it has a time-out: 1.1.2 may never answer for a command
+        with near, far:
+            self.child = subprocess.Popen([str(word) for word in command], stdin=far, stdout=far, stderr=subprocess.DEVNULL)
+            near.settimeout(LIMIT)
+            self.line = near.makefile("rw", newline="\n")
+        if not self.line.readline().startswith("ready"):
             raise AssertionError(f"{self.name} has not started")
         return self
 
@@ -205,9 +207,9 @@ class Go(Node):
 
     def exchange(self, line):
         try:
-            self.child.stdin.write(line + "\n")
-            self.child.stdin.flush()
-            answer = self.child.stdout.readline()
+            self.line.write(line + "\n")
+            self.line.flush()
+            answer = self.line.readline()
         except OSError:
             answer = ""
         if not answer:
@@ -216,10 +218,12 @@ class Go(Node):
 
     def log(self):
         """{index: term, type, data and extensions} of what it has; behind a snapshot there may be a hole."""
-        self.child.stdin.write("log\n")
-        self.child.stdin.flush()
+        self.line.write("log\n")
+        self.line.flush()
         entries = {}
-        for line in iter(self.child.stdout.readline, ".\n"):
+        for line in iter(self.line.readline, ".\n"):
+            if not line:
+                raise Refused(f"{self.name} does not answer")
             if found := re.match(r"(\d+) (term=\d+ type=\d+ data=\S* ext=\S*)", line):
                 entries[int(found[1])] = found[2]
         return entries
@@ -227,8 +231,8 @@ class Go(Node):
     def kill(self):
         self.child.kill()
         self.child.wait(START)
-        self.child.stdin.close()
-        self.child.stdout.close()
+        with contextlib.suppress(OSError):
+            self.line.close()
 
     stop = kill
 
@@ -242,6 +246,7 @@ class Cluster:
     def __init__(self, directory, kinds, ours=None, theirs=(), road=None):
         self.nodes = [kind(f"s{number}", directory) for number, kind in enumerate(kinds, 1)]
         self.ours, self.theirs = ours or {}, theirs
+        self.started = set()  # also those that a test has taken out of `nodes`
         for node in self.nodes:
             node.founders = list(self.nodes)
             if road:
@@ -251,13 +256,14 @@ class Cluster:
             self.start(node)
 
     def start(self, node):
+        self.started.add(node)
         return node.start(**{**self.ours, **node.settings}) if isinstance(node, Ours) else node.start(*self.theirs)
 
     def __enter__(self):
         return self
 
     def __exit__(self, kind, error, trace):
-        for node in self.nodes:
+        for node in self.nodes if kind is None else self.started:
             try:
                 if kind is None:
                     node.stop()
