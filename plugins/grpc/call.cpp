@@ -319,16 +319,23 @@ sy_status Call::receive(sy_grpc_received received, void* context) {
 
 void Call::has_read(bool) {
   Message message{std::exchange(request_, nullptr)};
-  if (message && is_compressed(*message)) {
-    const auto& config = environment_.config;
-    auto inflated =
-        inflate(*message, (external_ ? config.external : config.internal).max_receive_bytes);
-    if (!inflated) return refuse(inflated.error());
-    message = *std::move(inflated);
-  }
   if (!message) { // none follows, or the call is cancelled: the queue may have that already
     ++holds_;
     return run({}, read_end_);
+  }
+  const auto& config = environment_.config;
+  const auto limit = (external_ ? config.external : config.internal).max_receive_bytes;
+  if (const auto size = grpc_byte_buffer_length(message.get()); size > limit) {
+    return refuse(
+        GRPC_STATUS_RESOURCE_EXHAUSTED,
+        "a message of " + std::to_string(size) + " bytes is larger than the limit of " +
+            std::to_string(limit));
+  }
+  if (is_compressed(*message)) {
+    auto inflated = inflate(*message, limit);
+    if (!inflated)
+      return refuse(inflated.error(), "a compressed message is damaged, or larger than the limit");
+    message = *std::move(inflated);
   }
   if (!receives_stream()) return begin(Contents{message}.bytes());
   auto* const received = received_;
@@ -339,10 +346,9 @@ void Call::has_read(bool) {
 }
 
 /// The message that has come cannot be taken.
-void Call::refuse(grpc_status_code code) {
-  constexpr const char* kWhy = "a compressed message is damaged, or larger than the limit";
-  if (!receives_stream()) return fail(code, kWhy);
-  grpc_call_cancel_with_status(incoming_.call(), code, kWhy, nullptr);
+void Call::refuse(grpc_status_code code, const std::string& why) {
+  if (!receives_stream()) return fail(code, why.c_str());
+  grpc_call_cancel_with_status(incoming_.call(), code, why.c_str(), nullptr);
   auto* const received = received_;
   auto* const context = received_context_;
   facts_.fetch_and(~kReceiving);

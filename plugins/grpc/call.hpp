@@ -120,7 +120,7 @@ private:
   void read();
   void run(std::span<const grpc_op> operations, Completion& completion);
   void fail(grpc_status_code code, const char* text);
-  void refuse(grpc_status_code code);
+  void refuse(grpc_status_code code, const std::string& why);
   [[nodiscard]] sy_status claim(Fact once, std::uint32_t held) noexcept;
   void release(std::uint32_t held);
   void end();

@@ -23,10 +23,15 @@ namespace {
 // a search.
 constexpr std::size_t kWaiting = 32;
 
+// What gRPC takes when it is not told. Source: its doc/keepalive.md.
+constexpr std::chrono::seconds kKeepaliveTimeout{20};
+
 int milliseconds(std::chrono::nanoseconds duration) {
   return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(duration).count());
 }
 
+// As few as will do: for every connection gRPC 1.51 builds a tree of them anew, once a filter that
+// reads them, at some 5000 instructions an argument.
 std::vector<grpc_arg> arguments_of(ServerRole role, const Config& config) {
   const auto& limits = role.external ? config.external : config.internal;
   std::vector<grpc_arg> arguments;
@@ -37,12 +42,12 @@ std::vector<grpc_arg> arguments_of(ServerRole role, const Config& config) {
     argument.value.integer = value;
     arguments.push_back(argument);
   };
-  set(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, static_cast<int>(limits.max_receive_bytes));
+  set(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, -1);      // `Call` sees to it, which saves a filter
   set(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0); // gRPC's has no limit: `inflate` does it
-  set(GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, -1);
   set(GRPC_ARG_MAX_CONCURRENT_STREAMS, static_cast<int>(limits.max_streams));
   set(GRPC_ARG_KEEPALIVE_TIME_MS, milliseconds(config.keepalive_interval));
-  set(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, milliseconds(config.keepalive_timeout));
+  if (config.keepalive_timeout != kKeepaliveTimeout)
+    set(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, milliseconds(config.keepalive_timeout));
   // Also pings on connections without a call, in both directions, and any number of ours.
   set(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   set(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);

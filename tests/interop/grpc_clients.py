@@ -361,6 +361,7 @@ class Python(unittest.TestCase):
     def test_a_message_that_is_too_large(self, way):
         with way.echo() as echo:
             self.refused(grpc.StatusCode.RESOURCE_EXHAUSTED, echo.unary, request(bytes(way.receive)))
+            self.refused(grpc.StatusCode.RESOURCE_EXHAUSTED, echo.collect, map(request, [b"small", bytes(way.receive)]))
             echo.say(b"and on")
 
     @every_way

@@ -60,8 +60,15 @@ TEST_F(GrpcCalls, CarriesEmptyAndLargeMessages) {
 
 TEST_F(GrpcCalls, RefusesAMessageOverTheLimit) {
   Client inside{open(kInternal)};
-  const auto got = inside.call(kUnary, std::string(5U << 20, 'm'));
-  EXPECT_EQ(got.status.error_code(), StatusCode::RESOURCE_EXHAUSTED) << got.status.error_message();
+  const std::string largest(4U << 20, 'm');
+  auto outcome = inside.begin(kUnary, largest);
+  finish(service.take().call, SY_GRPC_OK);
+  EXPECT_TRUE(outcome.get().status.ok());
+
+  const auto got = inside.call(kUnary, largest + 'm');
+  EXPECT_EQ(got.status.error_code(), StatusCode::RESOURCE_EXHAUSTED);
+  EXPECT_EQ(
+      got.status.error_message(), "a message of 4194305 bytes is larger than the limit of 4194304");
 }
 
 TEST_F(GrpcCalls, TakesACompressedMessage) {
