@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int kRush = 1'000; // connections
-constexpr auto kLimit = 30s;
+constexpr auto kPatience = 30s;
 
 /// The scheduling policy under which `loop` runs a handler that accepts so many.
 int policy_while_accepting(Loop& loop, int connections) {
@@ -26,13 +26,13 @@ int policy_while_accepting(Loop& loop, int connections) {
       loop.count_accepted();
     policy->set_value(::sched_getscheduler(0));
   });
-  if (told.wait_for(kLimit) != std::future_status::ready)
+  if (told.wait_for(kPatience) != std::future_status::ready)
     throw std::runtime_error{"the loop runs no handler"};
   return told.get();
 }
 
 bool comes_to(int policy, Loop& loop, int connections) {
-  const auto limit = Loop::Clock::now() + kLimit;
+  const auto limit = Loop::Clock::now() + kPatience;
   while (policy_while_accepting(loop, connections) != policy) {
     if (Loop::Clock::now() > limit) return false;
   }
