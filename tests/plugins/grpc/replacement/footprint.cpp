@@ -1,5 +1,7 @@
 #include "footprint.hpp"
 
+#include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <link.h>
@@ -17,6 +19,20 @@ std::size_t entries(const char* directory) {
   return count;
 }
 
+/// How many threads are ours, and how many of gRPC's pools; these are known by their names.
+std::pair<std::size_t, std::size_t> count_threads() {
+  constexpr std::array kPools{
+      "grpc_global_tim", "default-executo", "resolver-execut", "event_engine", "timer_manager"};
+  std::size_t ours = 0;
+  std::size_t pooled = 0;
+  for (const auto& task : std::filesystem::directory_iterator{"/proc/self/task"}) {
+    std::string name;
+    if (!(std::ifstream{task.path() / "comm"} >> name)) continue; // it has ended
+    ++(std::ranges::count(kPools, name) > 0 ? pooled : ours);
+  }
+  return {ours, pooled};
+}
+
 /// proc(5), /proc/[pid]/status.
 std::size_t kilobytes_resident() {
   std::ifstream status{"/proc/self/status"};
@@ -30,11 +46,13 @@ std::size_t kilobytes_resident() {
 } // namespace
 
 Footprint Footprint::now() {
+  const auto [threads, pooled] = count_threads();
   ::malloc_trim(0);
   return {
       kilobytes_resident(),
       ::mallinfo2().uordblks / 1024,
-      entries("/proc/self/task"),
+      threads,
+      pooled,
       entries("/proc/self/fd")};
 }
 

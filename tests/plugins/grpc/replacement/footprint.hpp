@@ -9,7 +9,8 @@ namespace switchyard::grpc::test {
 struct Footprint {
   std::size_t resident; ///< kB
   std::size_t heap;     ///< kB that malloc has handed out
-  std::size_t threads;
+  std::size_t threads;  ///< but those of gRPC's pools
+  std::size_t pooled;   ///< threads that gRPC starts for the process as its load asks, and keeps
   std::size_t descriptors;
 
   [[nodiscard]] static Footprint now();

@@ -42,6 +42,9 @@ constexpr std::uint64_t kCallsEach = 500;
 /// Replacements after which the process is as large as it gets.
 constexpr std::size_t kSettled = 10;
 
+/// Threads that gRPC's pools may add under load; one a generation would be 27 between the medians.
+constexpr std::size_t kPooledMore = 8;
+
 constexpr std::chrono::seconds kDrainLimit{25};
 
 constexpr std::array<const char*, 2> kVersions{GRPC_PLUGIN, GRPC_PLUGIN_NEXT};
@@ -85,7 +88,8 @@ void expect_flat(std::span<const Footprint> samples) {
   } cases[] = {
       {"resident kB", &Footprint::resident, 2048},
       {"heap kB", &Footprint::heap, 512},
-      {"threads", &Footprint::threads, 2},
+      {"threads", &Footprint::threads, 0},
+      {"threads of gRPC's pools", &Footprint::pooled, kPooledMore},
       {"descriptors", &Footprint::descriptors, 6},
   };
 
