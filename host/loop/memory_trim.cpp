@@ -24,8 +24,6 @@ std::size_t touched() noexcept {
 void trim_own_end() {
   constexpr std::size_t kLargeBlock = 64 << 10;
   constexpr int kMapped = 4 << 20;
-  static std::mutex thresholds;
-  const std::lock_guard lock{thresholds};
   ::mallopt(M_TRIM_THRESHOLD, 0);
   void* volatile block = std::malloc(kLargeBlock); // or the compiler drops both calls
   std::free(block);
@@ -35,6 +33,15 @@ void trim_own_end() {
 
 } // namespace
 
+void trim_heap() {
+  // The thresholds are the process's. And under another allocator (a sanitizer's, or one that is
+  // preloaded) the first trim sets up glibc's heap, which a second one would find half made.
+  static std::mutex one_at_a_time;
+  const std::lock_guard lock{one_at_a_time};
+  ::malloc_trim(0);
+  trim_own_end();
+}
+
 void MemoryTrim::arm() {
   armed_ = true;
   timer_.expires_after(std::chrono::seconds{1});
@@ -43,8 +50,7 @@ void MemoryTrim::arm() {
     armed_ = false;
     const auto taken = touched() - touched_;
     if (!policy_.due(taken)) return;
-    ::malloc_trim(0);
-    trim_own_end();
+    trim_heap();
     policy_.trimmed(taken);
     touched_ += taken;
   });

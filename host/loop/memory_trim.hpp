@@ -9,6 +9,9 @@
 
 namespace switchyard::host {
 
+/// Gives what is free in the heap back to the system, now; milliseconds. Any thread.
+void trim_heap();
+
 /// Gives back to the system what connections have freed, once they have gone: by itself the
 /// allocator does so at the end of its heap only. At most once a second. On its loop.
 class MemoryTrim {
