@@ -61,11 +61,11 @@ class Proxy(Process):
     def __enter__(self):
         return self
 
-    def __exit__(self, kind, *_):
+    def __exit__(self, kind, error, trace):
         if kind is None:
             return self.stop()
         self.kill()
-        print(f"--- log of the proxy\n{self.log}")
+        error.add_note(f"--- log of the proxy\n{self.log}")
 
 
 class Clear(unittest.TestCase):

@@ -99,7 +99,7 @@ class Server(Process):
         if kind is None:
             return self.stop()
         self.kill()
-        print(f"--- log of {self.pid}\n{self.log}")
+        error.add_note(f"--- log of {self.pid}, which ended with {self.child.returncode}\n{self.log}")
 
     def stop(self, **options):
         try:
