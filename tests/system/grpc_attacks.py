@@ -93,7 +93,7 @@ class Attack(unittest.TestCase):
         seen = self.witness.end()
         self.assertEqual(seen["errors"], [])
         self.assertGreater(seen["calls"], 0)
-        self.assertLess(seen["worst"], 60 if SANITIZED else 30)
+        self.assertLess(seen["worst"], 30)
         self.assertTrue(settles(lambda: self.count("connections") == 0), f"{self.count('connections')} connections are left")
         self.assert_holds_little(held)
 
