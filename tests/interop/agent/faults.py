@@ -142,7 +142,9 @@ class Faults(Case):
         if self.stage.reference:
             self.skipTest("a follower of Consul says that the connection was refused")
         root, leader = self.unique("waits"), self.cluster.leader()
-        self.cluster.turn_away(leader)
+        # The agent keeps its connection to a server that was restarted until a call fails on it, and repeats no write.
+        for which in (leader + 1) % 3, (leader + 2) % 3, leader:
+            self.cluster.turn_away(which)
 
         def write(number):
             answer = self.agent.put(f"/v1/kv/{root}/{number}", "x")
