@@ -1,9 +1,9 @@
 # The rules of a swap. Pure.
-add_library(host_swap_rules STATIC admission.cpp course.cpp judgement.cpp)
+add_library(host_swap_rules STATIC admission.cpp course.cpp judgement.cpp swap_record.cpp)
 add_library(switchyard::host_swap_rules ALIAS host_swap_rules)
 target_link_libraries(host_swap_rules
   PUBLIC switchyard::host_config switchyard::host_plugin_file
-  PRIVATE switchyard_warnings)
+  PRIVATE switchyard::host_json switchyard_warnings)
 
 # One version of a plugin after another while the server serves.
 add_library(host_swap STATIC candidate.cpp departure.cpp flip.cpp hand_over.cpp swap_plan.cpp swap_records.cpp swaps.cpp trial.cpp unloading.cpp users.cpp)

@@ -2,13 +2,12 @@
 
 #include <host/config/config.hpp>
 #include <host/crash/crash_box.hpp>
+#include <host/swap/swap_record.hpp>
 
 #include <boost/json/object.hpp>
 #include <boost/system/result.hpp>
 
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,28 +19,6 @@ namespace switchyard::host {
 class Generations;
 class Instance;
 
-/// A version of a plugin of which the data directory has a copy.
-struct KeptVersion {
-  std::string copy;   ///< path of it, absolute
-  std::string sha256; ///< of it
-  std::string version;
-  std::string source;      ///< where it came from
-  bool configured = false; ///< it is what plugins.toml said
-
-  friend bool operator==(const KeptVersion&, const KeptVersion&) = default;
-};
-
-/// What is remembered of one plugin that has been swapped.
-struct SwapRecord {
-  KeptVersion now;
-  std::optional<KeptVersion> before;     ///< the last one that was good
-  std::uint32_t crashes = 0;             ///< of `now`
-  bool quarantined = false;              ///< `now` is not started any more; `before` is
-  std::optional<KeptVersion> on_trial{}; ///< serves, and is in its rollback window
-
-  friend bool operator==(const SwapRecord&, const SwapRecord&) = default;
-};
-
 /// Why a version cannot be kept: a sentence.
 struct KeepFault {
   std::string text;
@@ -49,13 +26,6 @@ struct KeepFault {
 
 /// So often a version that was swapped in may end the process before it is quarantined.
 inline constexpr std::uint32_t kCrashesMax = 2;
-
-using SwapRecordMap = std::map<std::string, SwapRecord, std::less<>>; ///< by plugin
-
-/// Text of the file and back; a sentence when it is not such a text. Pure.
-[[nodiscard]] std::string to_text(const SwapRecordMap& records);
-[[nodiscard]] boost::system::result<SwapRecordMap, std::string>
-parse_swap_records(std::string_view text);
 
 /// Counts a crash of the version in `record` that `crash` speaks of. True when it is quarantined
 /// by that: on trial at once. Pure.

@@ -1,4 +1,4 @@
-#include <host/swap/swap_records.hpp>
+#include <host/swap/swap_record.hpp>
 
 #include <cstddef>
 #include <cstdint>
