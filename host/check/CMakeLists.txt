@@ -7,4 +7,3 @@ target_include_directories(host_check PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(host_check
   PUBLIC switchyard::host_plugin
   PRIVATE switchyard::host_control switchyard::host_json switchyard::host_serve switchyard_warnings)
-switchyard_alone(traffic_cases.cpp verdicts.cpp)

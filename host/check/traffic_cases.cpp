@@ -14,8 +14,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::size_t kTogether = 50; ///< connections open at once
-constexpr std::size_t kWarm = 8;      ///< rounds until pools and buffers have grown
+constexpr std::size_t kTogether = 50;  ///< connections open at once
+constexpr std::size_t kWarmRounds = 8; ///< rounds until pools and buffers have grown
 constexpr auto kSettle = 10s;
 constexpr std::size_t kNonsenseMax = 4096;
 
@@ -46,7 +46,7 @@ void under(
   if (!served) return result.find(said_by_host(served.error()));
   const auto alive = [&] { return !judge_alive(*served, when, result); };
 
-  behave(*served, kWarm * kTogether, how);
+  behave(*served, kWarmRounds * kTogether, how);
   if (!alive()) return;
   static_cast<void>(served->connections_left(kSettle));
   const auto before = served->state();

@@ -8,7 +8,7 @@ namespace switchyard::host {
 
 namespace {
 
-constexpr std::uint32_t kLinesPerSecond = 10; // of one reason on one loop
+constexpr std::uint32_t kRefusalsPerSecond = 10; // of one reason on one loop
 constexpr std::chrono::seconds kTellEvery{1};
 
 /// Leaving before a byte is what port scanners and health checks do: nothing to act on.
@@ -19,7 +19,7 @@ spdlog::level::level_enum level_of(CloseReason reason) {
 } // namespace
 
 RefusalLog::RefusalLog(std::shared_ptr<spdlog::logger> log)
-    : log_{std::move(log)}, sampler_{kLinesPerSecond} {}
+    : log_{std::move(log)}, sampler_{kRefusalsPerSecond} {}
 
 RefusalLog::~RefusalLog() {
   tell_suppressed(Sampler::Clock::time_point::max());

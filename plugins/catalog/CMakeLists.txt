@@ -42,7 +42,6 @@ set(schemas ${PROJECT_SOURCE_DIR}/proto/public)
 foreach(schema dataplane dns serverdiscovery)
   switchyard_descriptor_set(plugin_catalog ${schemas}/consul/${schema}.proto NAME consul_${schema} IMPORTS ${schemas})
 endforeach()
-switchyard_alone(archive/connections.cpp cluster/router.cpp cluster/session_timers.cpp endpoints/coordinates.cpp endpoints/txn.cpp grpc/health_view.cpp grpc/server_discovery.cpp machine/image.cpp)
 
 switchyard_add_plugin(catalog
   MANIFEST manifest.json

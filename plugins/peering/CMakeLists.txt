@@ -8,7 +8,6 @@ target_compile_options(plugin_peering PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-
 target_link_libraries(plugin_peering
   PUBLIC switchyard::sdk switchyard::proto_consul switchyard::proto_consul_message switchyard::proto_peerstream switchyard::proto_x509
   PRIVATE switchyard::proto_settings switchyard_warnings)
-switchyard_alone(importer.cpp server.cpp)
 
 switchyard_add_plugin(peering
   MANIFEST manifest.json

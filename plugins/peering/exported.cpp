@@ -12,7 +12,6 @@ namespace {
 
 constexpr std::string_view kWildcard = "*";
 constexpr std::string_view kServers = "consul"; // the service that every server is
-constexpr std::string_view kProxy = "-sidecar-proxy";
 
 /// Visits `(service, peer)` for each service and each cluster that it is for.
 template <class Visit>
@@ -82,7 +81,7 @@ exported(const std::vector<consul::CheckServiceNode>& instances) {
   hashicorp::consul::internal::peerstream::ExportedService message;
   for (const auto& each : instances) {
     if (!each.node || !each.service) continue;
-    if (!each.service->kind.empty() || each.service->service.ends_with(kProxy)) continue;
+    if (!each.service->kind.empty() || each.service->service.ends_with(kSidecarSuffix)) continue;
     auto instance = each;
     instance.checks = summary_of(each);
     instance.service->proxy = {};

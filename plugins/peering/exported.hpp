@@ -15,6 +15,9 @@ namespace switchyard::peering {
 
 // What another cluster is told of this one's services. Source: Consul's behaviour from 1.14 on.
 
+/// What the name of a service has behind it as that of its proxy.
+inline constexpr std::string_view kSidecarSuffix = "-sidecar-proxy";
+
 /// What the config entry `exported-services` says of one peer.
 struct Exported {
   std::set<std::string> names; ///< but never `consul`

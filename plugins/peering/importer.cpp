@@ -1,3 +1,4 @@
+#include <plugins/peering/exported.hpp>
 #include <plugins/peering/importer.hpp>
 #include <proto/consul/catalog.hpp>
 #include <proto/consul/health.hpp>
@@ -14,8 +15,6 @@ namespace {
 
 using hashicorp::consul::internal::peerstream::ExportedService;
 using hashicorp::consul::internal::peerstream::ExportedServiceList;
-
-constexpr std::string_view kProxy = "-sidecar-proxy";
 
 /// Whether the message is one, into which it is read.
 template <class Message>
@@ -115,7 +114,7 @@ Task<Outcome> Importer::apply_names(std::string content) {
   std::set<std::string> names;
   for (const auto& name : message.services()) {
     names.insert(fold(name));
-    names.insert(fold(name) + std::string{kProxy});
+    names.insert(fold(name) + std::string{kSidecarSuffix});
   }
   const auto request = request_at<consul::DCSpecificRequest>(peer_);
   const auto [read, reply] =

@@ -17,7 +17,7 @@ constexpr std::size_t kConnectionsMax = 32;
 constexpr std::chrono::nanoseconds kDialLimit = std::chrono::seconds{3};
 
 // How long raft may take to answer what it was given before.
-constexpr std::chrono::seconds kAnswersLimit{5};
+constexpr std::chrono::seconds kRaftLimit{5};
 
 // For a majority to have another state.
 constexpr std::chrono::nanoseconds kRestoreLimit = std::chrono::minutes{10};
@@ -51,7 +51,7 @@ void ArchiveConnections::close() {
 
 void ArchiveConnections::stop() {
   close();
-  if (!outstanding_.wait(kAnswersLimit)) {
+  if (!outstanding_.wait(kRaftLimit)) {
     throw Failure{SY_TIMED_OUT, "raft has not answered about an archive"};
   }
 }

@@ -90,7 +90,7 @@ void prepare_structure(std::vector<std::byte>& bytes, For purpose) {
 }
 
 /// Makes of an entry what is stored. Throws Refusal when it may not be.
-void prepare(consul::ConfigEntryRequest& request, For purpose) {
+void prepare_request(consul::ConfigEntryRequest& request, For purpose) {
   auto& bytes = request.entry.bytes;
   if (request.kind == kProxyDefaults) {
     const auto entry = taken(consul::decode_proxy_defaults(bytes));
@@ -136,7 +136,7 @@ void apply(
     const CallPointer& call,
     consul::ConfigEntryRequest& request,
     Router::Here here) {
-  prepare(request, For::Writing);
+  prepare_request(request, For::Writing);
   if (request.op != "upsert-cas") request.op = "upsert";
   propose(server, call, request, std::move(here), [](Call& answered, std::string_view answer) {
     answered.reply(std::as_bytes(std::span{answer}));
@@ -148,7 +148,7 @@ void erase(
     const CallPointer& call,
     consul::ConfigEntryRequest& request,
     Router::Here here) {
-  prepare(request, For::Deleting);
+  prepare_request(request, For::Deleting);
   request.op = "delete";
   propose(server, call, request, std::move(here), [](Call& answered, std::string_view) {
     reply_empty(answered);

@@ -26,7 +26,8 @@ void update(
 
 /// Where the servers of each datacenter are, seen from the others. There is only this one, so all
 /// are where serf lets a server begin.
-void list_datacenters(Server& server, const CallPointer& call, const consul::DatacentersRequest&) {
+void list_wan_coordinates(
+    Server& server, const CallPointer& call, const consul::DatacentersRequest&) {
   constexpr std::size_t kDimensions = 8;
   consul::DatacenterMap map;
   map.datacenter = server.config().datacenter;
@@ -71,7 +72,8 @@ void node(
 void add_coordinates(Endpoints& endpoints) {
   using Size = Endpoints::Size;
   endpoints.write<consul::CoordinateUpdateRequest>("Coordinate.Update", update);
-  endpoints.anywhere<consul::DatacentersRequest>("Coordinate.ListDatacenters", list_datacenters);
+  endpoints.anywhere<consul::DatacentersRequest>(
+      "Coordinate.ListDatacenters", list_wan_coordinates);
   endpoints.read<consul::DCSpecificRequest, consul::IndexedCoordinates>(
       "Coordinate.ListNodes", Size::Large, list_nodes);
   endpoints.read<consul::NodeSpecificRequest, consul::IndexedCoordinates>(

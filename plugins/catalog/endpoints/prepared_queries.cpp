@@ -72,7 +72,7 @@ void refuse_unknown(const Reader& state, const std::string& id) {
   throw Refusal{"Cannot modify non-existent prepared query: '" + id + "'"};
 }
 
-void prepare(const Reader& state, const std::string& op, consul::PreparedQuery& query) {
+void prepare_query(const Reader& state, const std::string& op, consul::PreparedQuery& query) {
   if (op != "create") {
     refuse_unknown(state, query.id);
   } else if (!query.id.empty()) {
@@ -99,7 +99,7 @@ void apply(
   const auto machine = server.machine();
   if (!machine) return server.held_calls().take(call);
   if (!request.query) request.query.emplace();
-  prepare(*machine->snapshot(), request.op, *request.query);
+  prepare_query(*machine->snapshot(), request.op, *request.query);
   server.propose(
       call,
       command(CommandType::PreparedQuery, request),

@@ -25,7 +25,7 @@ void refuse_ttl(const Config& config, const std::string& text) {
       "]"};
 }
 
-void prepare(const Config& config, const std::string& op, consul::Session& session) {
+void prepare_session(const Config& config, const std::string& op, consul::Session& session) {
   if (op == "destroy" && session.id.empty()) throw Refusal{"Must provide ID"};
   if (op == "create" && session.node.empty()) throw Refusal{"Must provide Node"};
   if (session.behavior.empty()) session.behavior = "release";
@@ -39,7 +39,7 @@ void prepare(const Config& config, const std::string& op, consul::Session& sessi
 void apply(
     Server& server, const CallPointer& call, consul::SessionRequest& request, Router::Here here) {
   auto& session = request.session;
-  prepare(server.config(), request.op, session);
+  prepare_session(server.config(), request.op, session);
   server.propose(
       call,
       command(CommandType::Session, request),

@@ -9,7 +9,7 @@
 namespace switchyard::catalog {
 namespace {
 
-subscribe::Event put(const consul::CheckServiceNode& instance) {
+subscribe::Event registered(const consul::CheckServiceNode& instance) {
   subscribe::Event event;
   auto& update = *event.mutable_servicehealth();
   update.set_op(subscribe::Register);
@@ -26,7 +26,7 @@ subscribe::Event gone(
   instance.service.emplace().id = id;
   instance.service->service = request.service_name;
   instance.service->peer_name = request.peer_name;
-  auto event = put(instance);
+  auto event = registered(instance);
   event.mutable_servicehealth()->set_op(subscribe::Deregister);
   return event;
 }
@@ -87,7 +87,7 @@ HealthView::Events
 HealthView::snapshot(const std::vector<consul::CheckServiceNode>& instances) const {
   Events events;
   if (index_ != 0) events.emplace_back().set_newsnapshottofollow(true);
-  std::ranges::transform(instances, std::back_inserter(events), put);
+  std::ranges::transform(instances, std::back_inserter(events), registered);
   events.emplace_back().set_endofsnapshot(true);
   return events;
 }
@@ -99,7 +99,8 @@ HealthView::Events HealthView::changes(
   for (const auto& instance : instances) {
     const Instance key{instance.node->node, instance.service->id};
     const auto before = marks_.find(key);
-    if (before == marks_.end() || before->second != marks.at(key)) events.push_back(put(instance));
+    if (before == marks_.end() || before->second != marks.at(key))
+      events.push_back(registered(instance));
   }
   for (const auto& [key, _] : marks_)
     if (!marks.contains(key)) events.push_back(gone(key.first, key.second, request_));

@@ -21,7 +21,7 @@ namespace switchyard::catalog {
 namespace {
 
 constexpr std::string_view kDomain = "consul";
-constexpr std::string_view kKinds[] = {"service", "connect", "node", "addr"};
+constexpr std::string_view kLookups[] = {"service", "connect", "node", "addr"};
 
 using Address = std::variant<dns::Ipv4, dns::Ipv6>;
 
@@ -80,8 +80,8 @@ struct Asked {
 Asked take_apart(const dns::Name& name) {
   Asked asked;
   for (auto at = name.size() - 1; at-- > 0;) {
-    const auto* const kind = std::ranges::find(kKinds, fold(name[at]));
-    if (kind == std::end(kKinds)) continue;
+    const auto* const kind = std::ranges::find(kLookups, fold(name[at]));
+    if (kind == std::end(kLookups)) continue;
     const auto behind = name.size() - 2 - at;
     if (behind > 1 || at == 0) return asked;
     asked.kind = *kind;

@@ -18,7 +18,7 @@ namespace {
 using namespace hashicorp::consul::serverdiscovery;
 
 // Raft tells nobody when its servers have become others.
-constexpr std::chrono::seconds kLookInterval{1};
+constexpr std::chrono::seconds kVotersInterval{1};
 
 /// Without port, and without the brackets of IPv6.
 std::string host_of(std::string_view address) {
@@ -67,7 +67,7 @@ watch_servers(Server& server, Streams& streams, GrpcCall& call, WatchServersRequ
       sent = std::move(servers);
     }
     const auto alarm = server.workers().at(
-        Workers::Clock::now() + kLookInterval, [signal = stream.signal()] { signal->give(); });
+        Workers::Clock::now() + kVotersInterval, [signal = stream.signal()] { signal->give(); });
     co_await *stream.signal();
     server.workers().cancel(alarm);
   }

@@ -3,4 +3,3 @@ switchyard_test(plugins_grpc
     service_threads_test.cpp tables_test.cpp
   USES tests_peer switchyard::plugin_grpc ${CMAKE_DL_LIBS})
 add_dependencies(plugins_grpc grpc)
-set_target_properties(plugins_grpc PROPERTIES UNITY_BUILD OFF) # its files name things alike

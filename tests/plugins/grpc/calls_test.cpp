@@ -12,7 +12,6 @@ using ::grpc::StatusCode;
 using testing::Contains;
 using testing::Pair;
 
-const std::string kUnary = "/test.Service/Unary";
 const std::string kClientStream = "/test.Service/ClientStream";
 const std::string kServerStream = "/test.Service/ServerStream";
 const std::string kBidi = "/test.Service/Bidi";

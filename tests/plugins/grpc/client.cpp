@@ -16,7 +16,7 @@ ByteBuffer buffer(std::string_view message) {
   return {&slice, 1};
 }
 
-std::string text(const ByteBuffer& message) {
+std::string flattened(const ByteBuffer& message) {
   ::grpc::Slice slice;
   if (!message.Valid() || !message.DumpToSingleSlice(&slice).ok()) return {};
   return {reinterpret_cast<const char*>(slice.begin()), slice.size()};
@@ -47,7 +47,7 @@ Outcome Client::call(Context& context, const std::string& method, std::string_vi
   Outcome outcome;
   outcome.status = ::grpc::internal::BlockingUnaryCall<ByteBuffer, ByteBuffer>(
       channel_.get(), rpc, &context, buffer(message), &answer);
-  outcome.message = text(answer);
+  outcome.message = flattened(answer);
   outcome.metadata = copy(context.GetServerInitialMetadata());
   outcome.trailers = copy(context.GetServerTrailingMetadata());
   return outcome;
@@ -75,7 +75,7 @@ bool write(Client::Stream& stream, std::string_view message) {
 std::optional<std::string> read(Client::Stream& stream) {
   ByteBuffer message;
   if (!stream.Read(&message)) return std::nullopt;
-  return text(message);
+  return flattened(message);
 }
 
 } // namespace switchyard::grpc::test

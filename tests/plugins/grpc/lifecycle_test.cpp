@@ -11,8 +11,6 @@ using http2::FrameType;
 using testing::Each;
 using testing::HasSubstr;
 
-const std::string kUnary = "/test.Service/Unary";
-
 class GrpcLifecycle : public Grpc {};
 
 TEST_F(GrpcLifecycle, SaysTheSameInDescriptorAndManifest) {

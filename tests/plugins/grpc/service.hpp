@@ -11,6 +11,8 @@
 
 namespace switchyard::grpc::test {
 
+inline const std::string kUnary = "/test.Service/Unary";
+
 inline sy_string text(std::string_view view) {
   return {view.data(), view.size()};
 }
