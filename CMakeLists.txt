@@ -40,13 +40,15 @@ if(CCACHE)
   endif()
 endif()
 
-# Most of a file's time goes into headers that its neighbours need too: presets compile up to eight files of a target as
+# Most of a file's time goes into headers that its neighbours need too: presets compile up to 24 files of a target as
 # one. But not these: what names things as its neighbours do, and what holds a library that others hold as well.
 function(switchyard_alone)
   set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>) # it takes the files for headers
+  # gcc collects its garbage from 128 MiB on, which takes an eighth of its time and saves a fifth of its memory.
+  add_compile_options($<$<CONFIG:RelWithDebInfo>:--param=ggc-min-heapsize=1048576>)
 endif()
 
 add_library(switchyard_warnings INTERFACE)

@@ -5,9 +5,14 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread")
   set(SWITCHYARD_SANITIZER_OPTIONS TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp)
 endif()
 
-# Speed is the libraries' own: a test is compiled for whoever waits for the build.
+# Speed is the libraries' own: a test is compiled for whoever waits for the build. The sanitizers' builds have its line numbers.
+add_compile_options("$<$<AND:$<CONFIG:RelWithDebInfo>,$<COMPILE_LANGUAGE:CXX>>:-Og;-g0>")
+# But not these: what computes for minutes, and what is measured.
+function(switchyard_optimised target)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O2>)
+endfunction()
+
 add_library(switchyard_test_options INTERFACE)
-target_compile_options(switchyard_test_options INTERFACE $<$<CONFIG:RelWithDebInfo>:-Og>)
 target_link_libraries(switchyard_test_options INTERFACE switchyard_warnings GTest::gtest GTest::gmock)
 
 add_library(tests_precompiled STATIC precompiled.cpp)

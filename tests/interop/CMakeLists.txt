@@ -113,6 +113,7 @@ if(TARGET grpc AND DEBIAN_PYTHON)
   pkg_check_modules(grpcpp REQUIRED IMPORTED_TARGET grpc++>=1.51)
   add_executable(interop_grpc_load grpc_load/main.cpp)
   target_link_libraries(interop_grpc_load PRIVATE PkgConfig::grpcpp absl_synchronization switchyard_warnings)
+  switchyard_optimised(interop_grpc_load)
   add_test(NAME interop:swap COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/swap_clients.py --verbose)
   set_tests_properties(interop:swap PROPERTIES LABELS interop TIMEOUT 3600 RUN_SERIAL TRUE ENVIRONMENT
     "SWITCHYARD_BINARY=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/switchyard;SWITCHYARD_PLUGINS=${CMAKE_LIBRARY_OUTPUT_DIRECTORY};INTEROP_NETRPC=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_netrpc;INTEROP_GRPC_LOAD=$<TARGET_FILE:interop_grpc_load>;NETRPC_NEXT=$<TARGET_FILE:netrpc_next>;GRPC_NEXT=$<TARGET_FILE:grpc_next>")

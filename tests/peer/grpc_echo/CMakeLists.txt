@@ -14,3 +14,4 @@ switchyard_add_plugin(grpc_echo
   SOURCES plugin.cpp ${made}/echo.pb.cc MANIFEST manifest.json LINK PkgConfig::PROTOBUF_LITE)
 switchyard_descriptor_set(grpc_echo echo.proto)
 target_include_directories(grpc_echo SYSTEM PRIVATE ${made})
+switchyard_optimised(grpc_echo)

@@ -3,6 +3,7 @@ add_library(tests_raft_simulation STATIC
   simulation/packet.cpp simulation/simulated_disk.cpp)
 target_include_directories(tests_raft_simulation PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(tests_raft_simulation PUBLIC switchyard::proto_raftwire PRIVATE switchyard_warnings)
+switchyard_optimised(tests_raft_simulation)
 
 switchyard_fuzz(raft_core SOURCES core_fuzz.cpp USES switchyard::plugin_raft_core
   CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
@@ -15,7 +16,7 @@ switchyard_test(plugins_raft
   SOURCES config_test.cpp core_test.cpp dialogue_test.cpp hand_over_test.cpp log_test.cpp losses_test.cpp node_test.cpp
     node_trouble_test.cpp snapshot_test.cpp
   USES tests_raft_simulation tests_raft_vectors tests_peer switchyard::plugin_raft)
-set_target_properties(plugins_raft PROPERTIES UNITY_BUILD OFF) # its files name things alike
+switchyard_alone(dialogue_test.cpp losses_test.cpp)
 # tests/run gives it the time that nothing else wants, which for a long while may be none.
 switchyard_test(plugins_raft_simulation TIMEOUT 5400 SOURCES simulation_test.cpp
   USES tests_raft_simulation switchyard::plugin_raft_core)
