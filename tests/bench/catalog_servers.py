@@ -77,7 +77,7 @@ def load(program, servers, *words):
 
 
 def calls(program, servers, method, in_flight, seconds):
-    said = load(program, servers, "--method", method, "--streams", in_flight, "--d", f"{seconds}s", "--warmup", "1s")
+    said = load(program, servers, "--method", *method.split(), "--streams", in_flight, "--d", f"{seconds}s", "--warmup", "1s")
     return {
         "server CPU, µs a call": said["server_cpu_us_per_op"],
         "rate, calls/s": said["ops_per_s"],
