@@ -131,8 +131,8 @@ void MultiConnection::on_data(std::uint32_t id, std::span<const std::byte> bytes
   const auto stream = find(id);
   if (stream == streams_.end()) return;
   if (stream->conversation) {
-    pace_.heard(stream->mark);
     stream->conversation->receive(bytes);
+    pace_.heard(stream->mark, stream->conversation->busy());
     return close_if_over(id);
   }
   // The rest of a request that was refused: hashicorp/yamux lets nobody read who still writes.

@@ -18,9 +18,12 @@ public:
   /// What a stream keeps, so that it counts once in a period.
   using Mark = std::uint32_t;
 
-  /// The read that is going on has brought something for the stream that keeps `mark`.
-  void heard(Mark& mark) noexcept {
-    if (std::exchange(mark, period_) != period_) ++heard_;
+  /// The read that is going on has brought something for the stream that keeps `mark`; `deferred`:
+  /// a call whose endpoint answers later.
+  void heard(Mark& mark, bool deferred) noexcept {
+    if (std::exchange(mark, period_) == period_) return;
+    ++heard_;
+    if (deferred) ++deferred_;
   }
 
   /// A read has taken all that was there at `now`, with `open` streams. How long until the next; 0:
@@ -28,12 +31,13 @@ public:
   [[nodiscard]] Duration after_read(Duration now, std::uint32_t open) noexcept {
     if (const auto passed = now - begun_; passed >= kPeriod) {
       busy_ = passed < 2 * kPeriod ? heard_ : 0;
-      heard_ = 0;
+      longest_ = 2 * deferred_ > heard_ ? kLongestDeferred : kLongest;
+      heard_ = deferred_ = 0;
       begun_ = now;
       ++period_;
     }
     const auto callers = std::min(busy_, open); // one may take a new stream for each call
-    return callers < kMany ? Duration::zero() : std::min(callers * kForEach, kLongest);
+    return callers < kMany ? Duration::zero() : std::min(callers * kForEach, longest_);
   }
 
 private:
@@ -42,11 +46,15 @@ private:
   // About what the cheapest call costs here: no caller waits longer than behind all the others.
   static constexpr Duration kForEach = std::chrono::microseconds{4};
   static constexpr Duration kLongest = std::chrono::microseconds{200};
+  // Each read of such calls wakes another thread, and for writes makes the disk sync once more.
+  static constexpr Duration kLongestDeferred = std::chrono::microseconds{600};
 
   Duration begun_{};
   Mark period_ = 1;
-  std::uint32_t heard_ = 0; ///< streams, in this period
-  std::uint32_t busy_ = 0;  ///< in the one before
+  std::uint32_t heard_ = 0;    ///< streams, in this period
+  std::uint32_t deferred_ = 0; ///< of them
+  std::uint32_t busy_ = 0;     ///< in the one before
+  Duration longest_ = kLongest;
 };
 
 } // namespace switchyard::netrpc

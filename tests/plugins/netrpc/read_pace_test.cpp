@@ -16,19 +16,28 @@ struct NetrpcReadPace : testing::Test {
     ReadPace::Duration pause{};
     for (std::size_t request = 0; request < 1000; ++request) {
       pause = pace.after_read(now += interval, open);
-      pace.heard(marks[request % callers]);
+      pace.heard(marks[request % callers], request % callers < deferred);
     }
     return pause;
   }
 
   ReadPace pace;
   std::uint32_t open = 1000;
+  std::size_t deferred = 0; ///< callers
   ReadPace::Duration now = 1h;
 };
 
 TEST_F(NetrpcReadPace, GrowsWithTheCallersUpToALimit) {
   EXPECT_EQ(after(16, 20us), 64us);
   EXPECT_EQ(after(40, 20us), 160us);
+  EXPECT_EQ(after(300, 20us), 200us);
+}
+
+TEST_F(NetrpcReadPace, GrowsFurtherWhileMostCallsAreAnsweredLater) {
+  deferred = 100;
+  EXPECT_EQ(after(8, 20us), 0us);
+  EXPECT_EQ(after(128, 20us), 512us);
+  EXPECT_EQ(after(190, 20us), 600us);
   EXPECT_EQ(after(300, 20us), 200us);
 }
 
