@@ -150,7 +150,7 @@ std::vector<std::string> Machine::apply(std::span<const sy_raft_entry> entries) 
 
 void Machine::check(std::span<const std::byte> command) const {
   const auto store = this->store();
-  auto dropped = store->begin();
+  auto dropped = store->trial();
   const auto delayed = [](const std::string&, std::chrono::nanoseconds) {};
   static_cast<void>(catalog::apply(dropped, store->applied() + 1, command, delayed));
 }

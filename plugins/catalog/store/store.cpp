@@ -97,32 +97,45 @@ rocksdb::Options options_of(std::shared_ptr<rocksdb::EventListener> listener) {
 } // namespace
 
 Snapshot::Snapshot(std::shared_ptr<rocksdb::DB> database, std::uint64_t index)
-    : database_{std::move(database)}, snapshot_{database_->GetSnapshot()}, index_{index} {}
+    : database_{std::move(database)},
+      snapshot_{std::make_shared<rocksdb::ManagedSnapshot>(database_.get())},
+      index_{index} {}
 
-Snapshot::~Snapshot() {
-  database_->ReleaseSnapshot(snapshot_);
-}
+Snapshot::Snapshot(const Snapshot& same, std::uint64_t index)
+    : database_{same.database_}, snapshot_{same.snapshot_}, index_{index} {}
 
 bool Snapshot::get(std::string_view key, std::string& record) const {
   rocksdb::ReadOptions options;
-  options.snapshot = snapshot_;
+  options.snapshot = snapshot_->snapshot();
   return found(database_->Get(options, slice(key), &record));
 }
 
 void Snapshot::scan(std::string_view prefix, std::string_view from, const Visit& visit) const {
   Bounds bounds{prefix};
-  bounds.options.snapshot = snapshot_;
+  bounds.options.snapshot = snapshot_->snapshot();
   const std::unique_ptr<rocksdb::Iterator> at{database_->NewIterator(bounds.options)};
   visit_all(*at, prefix, from, visit);
 }
 
-Changes::Changes(std::shared_ptr<rocksdb::DB> database)
-    : database_{std::move(database)}, batch_{rocksdb::BytewiseComparator(), 0, true} {}
+Changes::Changes(std::shared_ptr<rocksdb::DB> database, RecentRecords* recent)
+    : database_{std::move(database)},
+      recent_{recent},
+      batch_{rocksdb::BytewiseComparator(), 0, true} {}
+
+Changes::~Changes() {
+  untouch(0);
+}
 
 bool Changes::get(std::string_view key, std::string& record) const {
+  if (const auto* known = recent_ != nullptr ? recent_->find(key) : nullptr) {
+    record = *known;
+    return true;
+  }
   // RocksDB does not say const of what only reads.
   auto& batch = const_cast<rocksdb::WriteBatchWithIndex&>(batch_);
-  return found(batch.GetFromBatchAndDB(database_.get(), {}, slice(key), &record));
+  if (!found(batch.GetFromBatchAndDB(database_.get(), {}, slice(key), &record))) return false;
+  if (recent_ != nullptr) recent_->add(key, record);
+  return true;
 }
 
 void Changes::scan(std::string_view prefix, std::string_view from, const Visit& visit) const {
@@ -136,11 +149,13 @@ void Changes::scan(std::string_view prefix, std::string_view from, const Visit& 
 void Changes::put(std::string_view key, std::string_view record) {
   throw_unless_ok(batch_.Put(slice(key), slice(record)), "a change cannot be noted");
   touched_.emplace_back(key);
+  if (recent_ != nullptr) recent_->replace(key, record);
 }
 
 void Changes::erase(std::string_view key) {
   throw_unless_ok(batch_.Delete(slice(key)), "a change cannot be noted");
   touched_.emplace_back(key);
+  if (recent_ != nullptr) recent_->forget(key);
 }
 
 void Changes::mark() {
@@ -158,8 +173,13 @@ void Changes::undo() {
   const auto same = touched_.size() == marks_.back();
   throw_unless_ok(
       same ? batch_.PopSavePoint() : batch_.RollbackToSavePoint(), "a change cannot be undone");
-  touched_.resize(marks_.back());
+  untouch(marks_.back());
   marks_.pop_back();
+}
+
+void Changes::untouch(std::size_t count) {
+  for (; touched_.size() > count; touched_.pop_back())
+    if (recent_ != nullptr) recent_->forget(touched_.back());
 }
 
 /// Which index is durable once RocksDB has flushed up to a sequence number of its own.
@@ -215,13 +235,15 @@ Store::Store(const std::string& directory, Durable durable)
   });
   std::string record;
   const bool any = found(database_->Get({}, slice(kApplied), &record));
-  latest_ = std::make_shared<Snapshot>(database_, any ? decode_index(record) : 0);
+  written_ = any ? decode_index(record) : 0;
+  latest_ = std::make_shared<Snapshot>(database_, written_);
 }
 
 Store::~Store() {
-  rocksdb::FlushOptions options;
-  options.allow_write_stall = true;
-  static_cast<void>(database_->Flush(options)); // when it fails raft's log has it still
+  try {
+    flush_and_wait();
+  } catch (const std::exception&) { // raft's log has it still
+  }
 }
 
 std::shared_ptr<const Snapshot> Store::snapshot() const {
@@ -234,19 +256,28 @@ std::uint64_t Store::applied() const {
 }
 
 std::vector<std::string> Store::commit(Changes& changes, std::uint64_t index) {
-  auto& batch = changes.batch_;
-  throw_unless_ok(batch.Put(slice(kApplied), encode_index(index)), "a change cannot be noted");
-  rocksdb::WriteOptions options;
-  options.disableWAL = true;
-  throw_unless_ok(database_->Write(options, batch.GetWriteBatch()), "the state cannot be written");
-  batch.Clear();
-  flushes_->committed(database_->GetLatestSequenceNumber(), index);
-  std::shared_ptr<const Snapshot> latest = std::make_shared<Snapshot>(database_, index);
+  std::shared_ptr<const Snapshot> latest;
+  if (changes.touched_.empty()) {
+    latest = std::make_shared<Snapshot>(*snapshot(), index);
+  } else {
+    write(*changes.batch_.GetWriteBatch(), index);
+    changes.batch_.Clear();
+    latest = std::make_shared<Snapshot>(database_, index);
+  }
   {
     const std::lock_guard lock{mutex_};
     latest_.swap(latest);
   }
   return std::exchange(changes.touched_, {});
+}
+
+void Store::write(rocksdb::WriteBatch& batch, std::uint64_t index) {
+  throw_unless_ok(batch.Put(slice(kApplied), encode_index(index)), "a change cannot be noted");
+  rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  throw_unless_ok(database_->Write(options, &batch), "the state cannot be written");
+  written_ = index;
+  flushes_->committed(database_->GetLatestSequenceNumber(), index);
 }
 
 void Store::flush() {
@@ -258,6 +289,10 @@ void Store::flush_and_wait() {
 }
 
 void Store::flush(bool wait) {
+  if (const auto index = applied(); index != written_) {
+    rocksdb::WriteBatch nothing;
+    write(nothing, index);
+  }
   rocksdb::FlushOptions options;
   options.wait = wait;
   options.allow_write_stall = true;

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <plugins/catalog/store/recent_records.hpp>
 #include <plugins/catalog/store/transaction.hpp>
 
 #include <rocksdb/db.h>
+#include <rocksdb/snapshot.h>
 #include <rocksdb/utilities/write_batch_with_index.h>
 
 #include <cstdint>
@@ -22,7 +24,9 @@ public:
   using Reader::scan;
 
   Snapshot(std::shared_ptr<rocksdb::DB> database, std::uint64_t index);
-  ~Snapshot() override;
+
+  /// The records of `same`, as commands up to `index` have left them.
+  Snapshot(const Snapshot& same, std::uint64_t index);
 
   bool get(std::string_view key, std::string& record) const override;
   void scan(std::string_view prefix, std::string_view from, const Visit& visit) const override;
@@ -32,7 +36,7 @@ public:
 
 private:
   std::shared_ptr<rocksdb::DB> database_;
-  const rocksdb::Snapshot* snapshot_;
+  std::shared_ptr<rocksdb::ManagedSnapshot> snapshot_;
   std::uint64_t index_;
 };
 
@@ -41,7 +45,9 @@ class Changes final : public Transaction {
 public:
   using Reader::scan;
 
-  explicit Changes(std::shared_ptr<rocksdb::DB> database);
+  /// `recent`, unless null, outlives this; it is kept in step with what this reads.
+  Changes(std::shared_ptr<rocksdb::DB> database, RecentRecords* recent);
+  ~Changes() override;
 
   bool get(std::string_view key, std::string& record) const override;
   void scan(std::string_view prefix, std::string_view from, const Visit& visit) const override;
@@ -57,7 +63,11 @@ public:
 private:
   friend class Store;
 
+  /// As if no more than the first `count` keys had been touched.
+  void untouch(std::size_t count);
+
   std::shared_ptr<rocksdb::DB> database_;
+  RecentRecords* const recent_;
   rocksdb::WriteBatchWithIndex batch_;
   std::vector<std::string> touched_;
   std::vector<std::size_t> marks_; ///< how many keys had been touched
@@ -65,7 +75,7 @@ private:
 
 /// Records on disk, in RocksDB without a log of its own: the log of raft is the truth, and up to
 /// the durable index it is not needed any more. One column family, so that a flush is all or
-/// nothing. Changes come from one thread; everything else: any thread.
+/// nothing. Changes and flushes come from one thread; everything else: any thread.
 class Store {
 public:
   /// Told when what was committed up to `index` survives a crash. On a thread of RocksDB; quick.
@@ -86,11 +96,15 @@ public:
   /// Index of the last command that is in the state. 0: none.
   [[nodiscard]] std::uint64_t applied() const;
 
-  [[nodiscard]] Changes begin() const { return Changes{database_}; }
+  /// Changes that may be committed. One at a time, and not for longer than this lives.
+  [[nodiscard]] Changes begin() { return {database_, &recent_}; }
+
+  /// Changes that are never committed: to see what a command would do.
+  [[nodiscard]] Changes trial() const { return {database_, nullptr}; }
 
   /// Makes `changes`, and that the commands up to `index` are in the state, part of it at once;
   /// they are none then. Returns the keys that were put or erased, some of them twice. Throws
-  /// Failure.
+  /// Failure. Without any change nothing is written: the index is, by the next commit or flush.
   std::vector<std::string> commit(Changes& changes, std::uint64_t index);
 
   /// Begins to make durable what is committed. Does not wait.
@@ -106,11 +120,14 @@ public:
 private:
   class Flushes;
 
+  void write(rocksdb::WriteBatch& batch, std::uint64_t index);
   void flush(bool wait);
 
   const std::shared_ptr<Flushes> flushes_;
   const std::shared_ptr<std::promise<void>> closed_ = std::make_shared<std::promise<void>>();
   std::shared_ptr<rocksdb::DB> database_;
+  RecentRecords recent_;
+  std::uint64_t written_ = 0; ///< the index that the database has
   mutable std::mutex mutex_;
   std::shared_ptr<const Snapshot> latest_;
 };

@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <map>
+#include <random>
 #include <vector>
 
 namespace switchyard::catalog {
@@ -80,6 +82,100 @@ TEST(Transaction, GoesBackToAMark) {
   EXPECT_EQ(record, "old");
   EXPECT_EQ(keys_below(transaction, "k"), (Keys{"ka", "kb"}));
   EXPECT_EQ(store->commit(transaction, 2), Keys{"kb"});
+}
+
+TEST(Transaction, ReadsWhatAMapWouldWhateverIsUndoneOrDropped) {
+  using Records = std::map<std::string, std::string>;
+  TemporaryStore store;
+  Records committed;
+  std::mt19937 random{1};
+  for (std::uint64_t index = 1; index <= 300; ++index) {
+    auto transaction = store->begin();
+    auto records = committed;
+    for (int command = 0; command < 3; ++command) {
+      const auto marked = records;
+      transaction.mark();
+      for (int step = 0; step < 6; ++step) {
+        const auto key = "k" + std::to_string(random() % 5);
+        const auto choice = random() % 6;
+        if (choice < 2) {
+          const auto padding = random() % 4 == 0 ? RecentRecords::kEachBytesMax : 0;
+          records[key] = std::to_string(random()).append(padding, ' ');
+          transaction.put(key, records[key]);
+        } else if (choice == 2) {
+          records.erase(key);
+          transaction.erase(key);
+        } else {
+          std::string record;
+          ASSERT_EQ(transaction.get(key, record), records.contains(key)) << index;
+          ASSERT_TRUE(!records.contains(key) || record == records[key]) << index;
+        }
+      }
+      if (random() % 3 != 0) {
+        transaction.keep();
+      } else {
+        transaction.undo();
+        records = marked;
+      }
+    }
+    if (random() % 4 == 0) continue;
+    store->commit(transaction, index);
+    committed = records;
+  }
+}
+
+TEST(Transaction, AndATrialBesideItSeeNothingOfEachOther) {
+  TemporaryStore store;
+  store.apply(1, [](Transaction& transaction) { transaction.put("ka", "old"); });
+  auto transaction = store->begin();
+  auto trial = store->trial();
+  std::string record;
+  ASSERT_TRUE(transaction.get("ka", record));
+  transaction.put("ka", "new");
+  ASSERT_TRUE(trial.get("ka", record));
+  EXPECT_EQ(record, "old");
+  trial.put("ka", "tried");
+  ASSERT_TRUE(transaction.get("ka", record));
+  EXPECT_EQ(record, "new");
+}
+
+TEST(RecentRecords, KeepsNoMoreThanItsLimits) {
+  RecentRecords recent;
+  recent.add("large", std::string(RecentRecords::kEachBytesMax, ' '));
+  EXPECT_EQ(recent.find("large"), nullptr);
+  const std::string record(1024, ' ');
+  const auto count = RecentRecords::kBytesMax / record.size();
+  recent.add("first", "");
+  for (std::size_t round = 0; round < count; ++round)
+    recent.replace("first", record);
+  ASSERT_NE(recent.find("first"), nullptr);
+  for (std::size_t number = 1; number <= count; ++number)
+    recent.add(std::to_string(number), record);
+  EXPECT_EQ(recent.find("first"), nullptr);
+  EXPECT_NE(recent.find(std::to_string(count)), nullptr);
+}
+
+TEST(Store, KeepsTheIndexOfCommandsThatChangeNothing) {
+  std::atomic<std::uint64_t> durable = 0;
+  TemporaryStore store{[&](std::uint64_t index) { durable = index; }};
+  store.apply(1, [](Transaction& transaction) { transaction.put("ka", "1"); });
+  store.apply(2, [](Transaction&) {});
+  const auto second = store->snapshot();
+  EXPECT_EQ(second->index(), 2U);
+  store->flush_and_wait();
+  EXPECT_EQ(durable, 2U);
+  store.apply(3, [](Transaction&) {});
+  store->flush_and_wait();
+  EXPECT_EQ(durable, 3U) << "with nothing else to flush";
+  store.apply(4, [](Transaction& transaction) { transaction.erase("ka"); });
+  EXPECT_EQ(keys_below(*second, "k"), Keys{"ka"});
+}
+
+TEST(Store, HasThatIndexAgainAfterItWasClosed) {
+  TemporaryStore store;
+  store.apply(7, [](Transaction&) {});
+  store.reopen();
+  EXPECT_EQ(store->applied(), 7U);
 }
 
 TEST(Store, TellsWhatIsDurableAndHasItAgain) {
