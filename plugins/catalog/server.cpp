@@ -441,17 +441,19 @@ void Server::propose(
     Router::Here here,
     Finish finish) {
   struct Pending {
+    Outstanding::Token token; ///< goes last
     CallPointer call;
     Terms terms;
     Router::Here here;
     Finish finish;
-    Outstanding::Token token;
   };
 
-  const std::shared_ptr<Pending> pending{new Pending{
-      call, std::move(terms), std::move(here), std::move(finish), outstanding_.begin()}};
-  const auto done = [this, pending](const RaftOutcome& outcome) {
-    auto& [answered, asked, again, tell, _] = *pending;
+  auto pending = std::make_unique<Pending>(
+      Pending{outstanding_.begin(), call, std::move(terms), std::move(here), std::move(finish)});
+  // Told once, by raft or here, and so small that no std::function allocates for it.
+  const auto done = [this, given = pending.get()](const RaftOutcome& outcome) {
+    const std::unique_ptr<Pending> ended{given};
+    auto& [_, answered, asked, again, tell] = *ended;
     if (elsewhere(outcome.status)) {
       return router_.again(answered, std::move(asked), std::move(again));
     }
@@ -462,6 +464,7 @@ void Server::propose(
     tell(*answered, result.content());
   };
   const auto status = raft_.propose(command, config_.apply_timeout, done);
+  static_cast<void>(pending.release());
   if (status != SY_OK) done(not_begun(status));
 }
 

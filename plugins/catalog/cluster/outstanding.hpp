@@ -1,9 +1,10 @@
 #pragma once
 
+#include <boost/smart_ptr/intrusive_ptr.hpp>
+
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
-#include <memory>
 #include <mutex>
 
 namespace switchyard::catalog {
@@ -12,16 +13,10 @@ namespace switchyard::catalog {
 /// Any thread.
 class Outstanding {
 public:
-  /// One of them, until it goes.
-  using Token = std::shared_ptr<void>;
+  /// One of them, until it and all its copies have gone.
+  using Token = boost::intrusive_ptr<Outstanding>;
 
-  [[nodiscard]] Token begin() {
-    {
-      const std::lock_guard lock{mutex_};
-      ++count_;
-    }
-    return {this, [](void* self) { static_cast<Outstanding*>(self)->end(); }};
-  }
+  [[nodiscard]] Token begin() { return this; }
 
   /// Returns when there is none; false when that takes longer than `limit`.
   [[nodiscard]] bool wait(std::chrono::nanoseconds limit) {
@@ -30,10 +25,14 @@ public:
   }
 
 private:
-  void end() {
-    const std::lock_guard lock{mutex_};
-    --count_;
-    changed_.notify_all();
+  friend void intrusive_ptr_add_ref(Outstanding* self) {
+    const std::lock_guard lock{self->mutex_};
+    ++self->count_;
+  }
+
+  friend void intrusive_ptr_release(Outstanding* self) {
+    const std::lock_guard lock{self->mutex_};
+    if (--self->count_ == 0) self->changed_.notify_all();
   }
 
   std::mutex mutex_;

@@ -335,6 +335,7 @@ std::vector<std::string> apply_all(
     const sessions::Delayed& delayed,
     std::size_t results_bytes) {
   std::vector<std::string> results;
+  results.reserve(entries.size());
   std::optional<Parts> parts; // few batches have any
   const auto apply_entry = [&](const sy_raft_entry& entry) {
     if (entry.extensions.size == 0)

@@ -22,7 +22,7 @@ std::optional<CallId> Calls::add(Call call) {
   if (calls_.size() >= most_ || bytes > kBytesMax - bytes_) return std::nullopt;
   const auto id = ++last_;
   bytes_ += bytes;
-  const auto deadline = deadlines_.emplace(call.deadline, id);
+  const auto deadline = deadlines_.emplace_hint(deadlines_.end(), call.deadline, id);
   calls_.emplace(id, Held{std::move(call), deadline, bytes});
   return id;
 }

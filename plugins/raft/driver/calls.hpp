@@ -69,7 +69,7 @@ public:
   [[nodiscard]] Call* find(CallId id) noexcept;
 
   /// It ends once `index` is applied.
-  void await(CallId id, std::uint64_t index) { awaiting_.emplace(index, id); }
+  void await(CallId id, std::uint64_t index) { awaiting_.emplace_hint(awaiting_.end(), index, id); }
 
   /// Ends one that has not ended; `into` gets how.
   void finish(

@@ -195,6 +195,7 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
     }
     return machine_failed("entry " + std::to_string(first) + " is not in the log any more");
   }
+  reads.reserve(last - applied_);
   for (auto index = first; index <= last && bytes < kBatchBytes; ++index) {
     auto& read = reads.emplace_back();
     if (const auto entry = log_->recent(index)) {
@@ -225,6 +226,7 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
   std::string error;
   std::vector<sy_raft_entry> commands;
   std::vector<std::string> results;
+  commands.reserve(reads.size());
   for (auto& read : reads) {
     if (!read.stored) {
       auto stored = read.place.read();
@@ -250,6 +252,7 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
   }
 
   Effects effects;
+  effects.finished.reserve(commands.size());
   lock.lock();
   if (status == SY_OK && machine_ == machine) {
     for (std::size_t i = 0; i < commands.size(); ++i) {
