@@ -249,6 +249,7 @@ class Shortage(unittest.TestCase):
         with Server(limits={"connections_per_client": 0}) as server, contextlib.ExitStack() as held:
             kept = held.enter_context(wire.dial(server.address, SOURCE))
             wire.ping(kept, opening=bytes([RPC]))
+            self.assert_idle(server)  # its start is over: UBSan needs a pipe to check a type that it has not seen yet
             before = server.limit_descriptors(server.descriptors())
             for _ in range(100):
                 held.enter_context(wire.dial(server.address, SOURCE))
