@@ -32,7 +32,12 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # Relative paths and one language, so that two clones and two presets share what they can.
   set(launcher ${CMAKE_COMMAND} -E env --unset=LC_ALL --unset=LC_CTYPE --unset=LC_MESSAGES LANG=C.UTF-8
-    CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+    CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
+  # Else a file that the cache lacks is preprocessed twice. Only so are the files of another clone found, though.
+  if(NOT DEFINED ENV{CCACHE_NODEPEND})
+    list(APPEND launcher CCACHE_DEPEND=1)
+  endif()
+  list(APPEND launcher ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
