@@ -54,14 +54,15 @@ struct Order {
   std::string plugin;
   std::string file;
   std::string key;
+  bool only_canary = false;
   std::function<ExitCode()> carry_out;
 };
 
 /// An option that takes a duration of at least `least`.
 template <class Duration>
-void add_duration(
+CLI::Option* add_duration(
     CLI::App& command, const char* name, Duration& into, Duration least, const char* what) {
-  command
+  return command
       .add_option_function<std::string>(
           name,
           [&into, name, least](const std::string& text) {
@@ -128,6 +129,19 @@ void add_swap(CLI::App& plugin, Order& order) {
       ->type_name("FILE");
   swap->add_flag(
       "--dry-run", wanted.dry_run, "Only try the new version, and say what the swap would meet");
+  auto* canary = swap->add_option(
+                         "--canary",
+                         wanted.canary,
+                         "First give it this share of the new connections, and watch it")
+                     ->type_name("PERCENT")
+                     ->check(CLI::Range(1, 99).description(""));
+  add_duration(
+      *swap,
+      "--canary-for",
+      wanted.canary_time,
+      std::chrono::milliseconds{1},
+      "For so long, an hour at most")
+      ->needs(canary);
   swap->callback(
       [&order] { order.carry_out = [&order] { return plugin_swap(order.target, order.swap); }; });
 
@@ -135,8 +149,12 @@ void add_swap(CLI::App& plugin, Order& order) {
   rollback->add_option("name", order.plugin, "Its name in the configuration")
       ->type_name("NAME")
       ->required();
+  rollback->add_flag(
+      "--canary", order.only_canary, "End its canary, and do nothing if it has none");
   rollback->callback([&order] {
-    order.carry_out = [&order] { return plugin_rollback(order.target, order.plugin); };
+    order.carry_out = [&order] {
+      return plugin_rollback(order.target, order.plugin, order.only_canary);
+    };
   });
 }
 

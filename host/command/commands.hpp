@@ -3,6 +3,7 @@
 #include <host/command/exit_code.hpp>
 #include <host/proxy/proxy_config.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -26,6 +27,8 @@ struct SwapOrder {
   std::string name;
   std::string library; ///< empty: what the server's configuration says
   bool dry_run = false;
+  std::uint32_t canary = 0; ///< of a hundred new connections go to it first; 0: no canary
+  std::chrono::milliseconds canary_time{30'000};
 };
 
 /// What `reload` is to do.
@@ -55,7 +58,8 @@ struct CertificateOrder {
 [[nodiscard]] ExitCode plugin_list(const Target& target);
 [[nodiscard]] ExitCode plugin_why(const Target& target, const std::string& name);
 [[nodiscard]] ExitCode plugin_swap(const Target& target, const SwapOrder& order);
-[[nodiscard]] ExitCode plugin_rollback(const Target& target, const std::string& name);
+[[nodiscard]] ExitCode
+plugin_rollback(const Target& target, const std::string& name, bool only_canary);
 [[nodiscard]] ExitCode plugin_hash(Output output, const std::string& file);
 [[nodiscard]] ExitCode plugin_sign(Output output, const std::string& file, const std::string& key);
 [[nodiscard]] ExitCode cert_create(const CertificateOrder& order);

@@ -46,17 +46,21 @@ ExitCode plugin_swap(const Target& target, const SwapOrder& order) {
     }
     return kDone;
   };
-  return with_lines(
-      target,
-      {{"command", "plugin.swap"},
-       {"name", order.name},
-       {"library", as_the_server_finds_it(order.library)},
-       {"dry_run", order.dry_run}},
-      teller(target),
-      show);
+  json::object request{
+      {"command", "plugin.swap"},
+      {"name", order.name},
+      {"library", as_the_server_finds_it(order.library)},
+      {"dry_run", order.dry_run}};
+  if (order.canary != 0) {
+    // Another command: a server from before an upgrade would ignore the terms, and flip at once.
+    request["command"] = "plugin.canary";
+    request["share"] = order.canary;
+    request["time_ms"] = order.canary_time.count();
+  }
+  return with_lines(target, request, teller(target), show);
 }
 
-ExitCode plugin_rollback(const Target& target, const std::string& name) {
+ExitCode plugin_rollback(const Target& target, const std::string& name, bool only_canary) {
   const auto show = [&](const json::object& answer) {
     if (target.output == Output::Json) {
       print(answer);
@@ -65,7 +69,8 @@ ExitCode plugin_rollback(const Target& target, const std::string& name) {
     }
     return kDone;
   };
-  return with_lines(target, {{"command", "plugin.rollback"}, {"name", name}}, teller(target), show);
+  const auto* command = only_canary ? "plugin.call_off" : "plugin.rollback";
+  return with_lines(target, {{"command", command}, {"name", name}}, teller(target), show);
 }
 
 } // namespace switchyard::host

@@ -6,6 +6,8 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -109,6 +111,24 @@ std::string trials_text(const json::object& of) {
   return trials.empty() ? "none offered by its manifest" : trials;
 }
 
+/// What a line of a canary says behind its phase.
+std::string canary_text(const json::object& line) {
+  if (line.contains("share")) {
+    return field(line, "share") + " % of new connections for " + field(line, "time_ms") +
+           " ms; \"switchyard plugin rollback --canary " + field(line, "plugin") +
+           "\" ends it, ^C does not";
+  }
+  const auto account = [](const json::object& of) {
+    return "generation " + field(of, "generation") + " took " + field(of, "taken") +
+           " and failed " + field(of, "failed");
+  };
+  auto text = account(line);
+  if (const auto* before = line.if_contains("before"); before != nullptr && before->is_object())
+    text += ", " + account(before->get_object());
+  if (line.contains("left_ms")) return text + "; " + field(line, "left_ms") + " ms left";
+  return field(line, "taken") == "0" ? text + "; without a connection it has shown little" : text;
+}
+
 } // namespace
 
 std::string status_text(const json::object& status) {
@@ -206,6 +226,8 @@ std::string plugin_text(const json::object& plugin) {
     const auto& generation = generations[i].get_object();
     auto line = field(generation, "generation") + " (" + field(generation, "version") + ") " +
                 field(generation, "state");
+    if (const auto share = field(generation, "share"); !share.empty())
+      line += " of " + share + " %";
     if (const auto open = field(generation, "connections"); !open.empty())
       line += ", " + open + " connections";
     if (const auto process = process_text(generation); !process.empty())
@@ -228,6 +250,10 @@ std::string phase_text(const json::object& line) {
   auto text = field(line, "phase");
   if (text == "verified")
     text += "   generation " + field(line, "generation") + ", version " + field(line, "version");
+  if (text.starts_with("canary")) {
+    text.resize(std::max<std::size_t>(text.size() + 1, 15), ' ');
+    text += canary_text(line);
+  }
   if (field(line, "one_way") == "yes")
     text += "    one way: the version that serves cannot go on from what this one writes";
   return text + "\n";

@@ -48,6 +48,11 @@ void Generations::discard() {
   leave(std::exchange(candidate_, nullptr));
 }
 
+void Generations::dismiss() {
+  BOOST_ASSERT(candidate_);
+  leaving_.push_back(std::move(candidate_));
+}
+
 void Generations::promote() {
   BOOST_ASSERT(candidate_ && !warm_);
   auto before = std::exchange(serving_, std::move(candidate_));

@@ -56,6 +56,9 @@ public:
   /// Ends the candidate: it stays among those that leave only if its code does.
   void discard();
 
+  /// The candidate, which has had clients, leaves. There is one.
+  void dismiss();
+
   /// The candidate serves, and the one before is warm, or leaves if it did not serve.
   void promote();
 

@@ -52,7 +52,7 @@ std::string source_of(const HostConfig& host, const PluginConfig& plugin) {
 }
 
 std::string_view to_string(PluginState state) noexcept {
-  constexpr std::array<std::string_view, 15> kNames{
+  constexpr std::array<std::string_view, 16> kNames{
       "found",
       "staged",
       "verified",
@@ -60,6 +60,7 @@ std::string_view to_string(PluginState state) noexcept {
       "loaded",
       "inited",
       "started",
+      "canary",
       "serving",
       "warm",
       "quiesced",
@@ -98,6 +99,7 @@ struct Instance::State {
   std::string why;
   std::string forced;
   bool retained = false;
+  std::uint32_t share = 0; ///< of a Canary
 
   std::optional<StagedFile> file; ///< from Staged on
   std::uint32_t generation = 0;
@@ -438,6 +440,21 @@ void Instance::end_calls_soon(bool all) {
   if (calls() != 0) state_->interfaces->end_calls_soon(all);
 }
 
+void Instance::take_share(std::uint32_t percent) {
+  auto& s = *state_;
+  BOOST_ASSERT(s.state == PluginState::Started);
+  s.state = PluginState::Canary;
+  s.share = percent;
+  s.log(
+      SY_LOG_INFO,
+      "canary version=" + s.verified->manifest.version + " generation=" +
+          std::to_string(s.generation) + " share=" + std::to_string(percent) + '%');
+}
+
+std::uint32_t Instance::share() const noexcept {
+  return state_->state == PluginState::Canary ? state_->share : 0;
+}
+
 OrRefusal<void> Instance::publish() {
   const auto again = state_->state == PluginState::Warm;
   const auto published = publish_quietly();
@@ -448,8 +465,8 @@ OrRefusal<void> Instance::publish() {
 OrRefusal<void> Instance::publish_quietly() {
   auto& s = *state_;
   BOOST_ASSERT(
-      s.state == PluginState::Started || s.state == PluginState::Warm ||
-      s.state == PluginState::Quiesced);
+      s.state == PluginState::Started || s.state == PluginState::Canary ||
+      s.state == PluginState::Warm || s.state == PluginState::Quiesced);
   if (auto published = s.interfaces->publish(); !published) return published;
   s.state = PluginState::Serving;
   s.services->serves = true;
@@ -487,7 +504,7 @@ void Instance::give_up(const std::string& reason) {
 void Instance::drain(std::uint64_t deadline, std::function<void()> done) {
   auto& s = *state_;
   if (s.state == PluginState::Draining) return s.drain_end->tell(std::move(done));
-  if (s.state != PluginState::Serving && s.state != PluginState::Warm) return done();
+  if (!has_clients(s.state)) return done();
   s.state = PluginState::Draining;
   s.services->draining = true;
   s.services->cancel_dials();
@@ -502,9 +519,8 @@ void Instance::drain(std::uint64_t deadline, std::function<void()> done) {
 }
 
 void Instance::abort_all() {
-  using enum PluginState;
   auto& s = *state_;
-  if (s.state != Serving && s.state != Warm && s.state != Draining) return;
+  if (!has_clients(s.state)) return;
   if (const auto hangs = s.abort_all()) s.retain(*hangs);
 }
 

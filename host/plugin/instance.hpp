@@ -32,6 +32,7 @@ enum class PluginState : std::uint8_t {
   Loaded,
   Inited,
   Started,
+  Canary, ///< gets a share of the new connections while another one serves
   Serving,
   Warm,     ///< replaced, and ready to serve again
   Quiesced, ///< an exclusive one that has handed over, and could go on again
@@ -43,6 +44,12 @@ enum class PluginState : std::uint8_t {
 };
 
 [[nodiscard]] std::string_view to_string(PluginState state) noexcept;
+
+/// Whether a generation in `state` may have connections of clients.
+[[nodiscard]] constexpr bool has_clients(PluginState state) noexcept {
+  using enum PluginState;
+  return state == Canary || state == Serving || state == Warm || state == Draining;
+}
 
 /// Where the file of `plugin` is: a bare name is looked for in host.plugin_dir and nowhere else.
 [[nodiscard]] std::string source_of(const HostConfig& host, const PluginConfig& plugin);
@@ -129,8 +136,14 @@ public:
   /// Tells these calls that their end is wanted soon: those that can last, or all of them.
   void end_calls_soon(bool all);
 
-  /// Started or Warm → Serving: from now on leases on its interfaces lead to it. On failure some
-  /// may do so already: publish the generation before again, or fail() this one.
+  /// Started and active → Canary: it is to get `percent` of a hundred new connections.
+  void take_share(std::uint32_t percent);
+
+  /// That share while it is a Canary, else 0.
+  [[nodiscard]] std::uint32_t share() const noexcept;
+
+  /// Started, Canary or Warm → Serving: from now on leases on its interfaces lead to it. On failure
+  /// some may do so already: publish the generation before again, or fail() this one.
   OrRefusal<void> publish();
 
   /// publish() without its line in the log, which may have to wait: announce() writes that later.
@@ -146,9 +159,9 @@ public:
   /// Leaves its code in memory for good, and whatever that holds; nobody calls it any more.
   void give_up(const std::string& reason);
 
-  /// Serving or Warm → Draining. From now on connection_opened() of its services says no. `done` is
-  /// called once, on any thread, perhaps from inside; for one that drains already, too. `deadline`
-  /// as sy_loops.now().
+  /// Canary, Serving or Warm → Draining. From now on connection_opened() of its services says no.
+  /// `done` is called once, on any thread, perhaps from inside; for one that drains already, too.
+  /// `deadline` as sy_loops.now().
   void drain(std::uint64_t deadline, std::function<void()> done);
 
   /// Closes every connection now; for a plugin that did not drain in time.

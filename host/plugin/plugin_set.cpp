@@ -160,8 +160,11 @@ struct PluginSet::State {
     const auto in_use = manifests_in_use();
     auto fresh = std::make_shared<Dispatch>();
     fresh->routes = make_routes(config, in_use).table;
-    for (const auto& plugin : plugins)
+    for (const auto& plugin : plugins) {
+      if (const auto* canary = plugin->candidate(); canary != nullptr && canary->share() != 0)
+        fresh->diversions.emplace_front(fresh->plugins.size(), *canary, canary->share());
       fresh->plugins.push_back(&plugin->serving());
+    }
     dispatch = std::move(fresh);
     order = start_order(config, in_use, std::vector<bool>(in_use.size())).start;
   }
@@ -204,6 +207,18 @@ bool uses(const Manifest& consumer, const Manifest& provider) {
                provider.provides, required.interface, &ProvidedInterface::interface) !=
            provider.provides.end();
   });
+}
+
+/// By the generation that serves or by the one that is to follow it, of either.
+bool share_interfaces(const Generations& one, const Generations& other) {
+  for (const auto* a : {&one.serving(), one.candidate()}) {
+    for (const auto* b : {&other.serving(), other.candidate()}) {
+      if (a == nullptr || b == nullptr || a->manifest() == nullptr || b->manifest() == nullptr)
+        continue;
+      if (uses(*a->manifest(), *b->manifest()) || uses(*b->manifest(), *a->manifest())) return true;
+    }
+  }
+  return false;
 }
 
 PluginSet::PluginSet(
@@ -365,12 +380,9 @@ void PluginSet::reroute() {
 std::vector<const Generations*> PluginSet::related(const Generations& plugin) const {
   std::vector<const Generations*> found{&plugin};
   for (std::size_t at = 0; at < found.size(); ++at) {
-    const auto* one = found[at]->serving().manifest();
     for (const auto& other : state_->plugins) {
-      const auto* manifest = other->serving().manifest();
-      if (one == nullptr || manifest == nullptr) continue;
       if (std::ranges::find(found, other.get()) != found.end()) continue;
-      if (uses(*one, *manifest) || uses(*manifest, *one)) found.push_back(other.get());
+      if (share_interfaces(*found[at], *other)) found.push_back(other.get());
     }
   }
   found.erase(found.begin());

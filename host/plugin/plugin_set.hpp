@@ -73,10 +73,12 @@ public:
   /// Forgets those of parting() that have gone.
   void sweep();
 
-  /// Makes dispatch() anew of the generations that serve now, and the order in which they end.
+  /// Makes dispatch() anew of the generations that serve now and of canaries, and the order in
+  /// which they end.
   void reroute();
 
-  /// The plugins that use each other's interfaces with `plugin`, at first or second hand.
+  /// The plugins that use each other's interfaces with `plugin`, at first or second hand, or will
+  /// after a swap that is under way.
   [[nodiscard]] std::vector<const Generations*> related(const Generations& plugin) const;
 
   /// Asks every generation that serves or can to drain. `done` is called once, on any thread, when

@@ -223,6 +223,7 @@ constexpr std::array kSentences{
         TrialWrong,
         "generation {} answered a trial connection of protocol {} with {} bytes that are not what "
         "its manifest promises: {}"},
+    Sentence{NoCanary, "can have no canary, for {}: swap it without one"},
     Sentence{Unbound, "does not take what is registered with it: {}"},
     Sentence{NotExchanged, "what it registers is not taken: {}"},
     Sentence{
@@ -240,13 +241,12 @@ constexpr std::array kSentences{
     Sentence{
         NotGoneOn, "generation {} cannot go on, either: {}: restart the server; before that: {}"},
     Sentence{LoopStuck, "cannot begin to serve: {}"},
-    Sentence{NotWell, "generation {} was not well {} after the flip: {}"},
-    Sentence{ProcessEnded, "the process of generation {} had ended {} after the flip: {}"},
+    Sentence{NotWell, "generation {} was not well {} after {}: {}"},
+    Sentence{ProcessEnded, "the process of generation {} had ended {} after {}: {}"},
     Sentence{
         TooManyErrors,
-        "generation {} failed {} of its {} connections within {} of the flip, and swap.errors is "
-        "{} "
-        "in a hundred"},
+        "generation {} failed {} of its {} connections within {} of {}, and swap.errors is {} in a "
+        "hundred"},
     Sentence{NotRestarted, "plugin {}, which is restarted with it, was not: {}"},
     Sentence{TakenBack, "generation {} was taken back"},
     Sentence{ServerEnds, "is not swapped: the server stops"},
@@ -262,6 +262,9 @@ constexpr std::array kSentences{
     Sentence{
         NothingToTakeBack,
         "has no version to go back to: none with other bytes is kept that served before it"},
+    Sentence{
+        NothingToCallOff,
+        "has no canary: \"switchyard plugin why {}\" says how its last swap has ended"},
 };
 
 static_assert(kSentences.size() == static_cast<std::size_t>(Count), "one sentence for each code");

@@ -93,6 +93,7 @@ enum class RefusalCode : std::uint8_t {
   TrialSilent,
   TrialClosed,
   TrialWrong,
+  NoCanary,
   Unbound,
   NotExchanged,
   NotDrainedFirst,
@@ -111,6 +112,7 @@ enum class RefusalCode : std::uint8_t {
   ReloadExclusive,
   NotReloaded,
   NothingToTakeBack,
+  NothingToCallOff,
   Count
 };
 

@@ -66,13 +66,13 @@ Taken serve_protocol(Connection& connection, std::uint32_t protocol, const Serve
 
 Taken give_to_plugin(
     Connection& connection, const Route& route, std::int32_t tag, const Dispatch& dispatch) {
-  const auto& plugin = *dispatch.plugins[route.plugin];
+  const auto [plugin, index] = dispatch.next(route);
   auto place = take_place(plugin.services());
   if (!place) return CloseReason::Drained;
   // Its name lives in the manifest, which lives as long as a connection of the plugin.
-  const auto& protocol = plugin.manifest()->protocols[route.index].name;
+  const auto& protocol = plugin.manifest()->protocols[index].name;
   connection.route_to(std::move(place), protocol, tag);
-  return serve_protocol(connection, route.index, code_of(plugin));
+  return serve_protocol(connection, index, code_of(plugin));
 }
 
 void give_trial(

@@ -105,11 +105,18 @@ ControlReply answer(
                                                     : Swapped::Ask;
     return reloads.reload(swapped, flag(request, "dry_run"));
   }
-  if (command == "plugin.swap") {
+  const auto swap = [&](std::optional<CanaryTerms> canary) {
     const auto library = text(request, "library");
-    return flag(request, "dry_run") ? swaps.plan(name, library) : swaps.swap(name, library);
+    return flag(request, "dry_run") ? swaps.plan(name, library, canary)
+                                    : swaps.swap(name, library, canary);
+  };
+  if (command == "plugin.swap") return swap(std::nullopt);
+  if (command == "plugin.canary") {
+    const auto terms = canary_terms(request);
+    return terms ? swap(*terms) : failure(terms.error());
   }
   if (command == "plugin.rollback") return swaps.take_back(name);
+  if (command == "plugin.call_off") return swaps.call_off(name);
   if (command == "plugin.why") {
     auto plugin = server.plugin_status(name);
     if (!plugin) return failure("no plugin is named '" + name + "' in the configuration");
@@ -229,14 +236,14 @@ private:
   }
 
   /// A reload that nobody waits for, and that nobody can be asked about: swapped versions stay.
-  void hang_up() {
+  void hang_up(bool postponed = false) {
     const auto open = swaps_->open();
     const auto waits = open || reloads_->under_way();
     if (!waits || draining_) return static_cast<void>(reloads_->reload(Swapped::Keep, false));
-    log_->info("reload waits: {}", open ? *open : "another is under way");
+    if (!postponed) log_->info("reload waits: {}", open ? *open : "another is under way");
     postponed_.expires_after(kPostponed);
     postponed_.async_wait([this](boost::system::error_code again) {
-      if (!again) hang_up();
+      if (!again) hang_up(true);
     });
   }
 

@@ -56,9 +56,8 @@ json::object describe_generation(const Instance& generation) {
   if (const auto* manifest = generation.manifest(); manifest != nullptr)
     object["version"] = manifest->version;
   add_process(object, generation);
-  using enum PluginState;
-  const auto state = generation.state();
-  if (state == Serving || state == Warm || state == Draining) {
+  if (const auto share = generation.share(); share != 0) object["share"] = share;
+  if (has_clients(generation.state())) {
     const auto& services = generation.services();
     object["connections"] = services.connections.load(std::memory_order_relaxed);
     object["errors"] = services.errors.load(std::memory_order_relaxed);

@@ -10,13 +10,8 @@
 namespace switchyard::host {
 namespace {
 
-struct Heir {
-  const Instance& generation;
-  std::uint32_t protocol; ///< position in its manifest
-};
-
-/// Whoever would get a new connection of the same protocol on this loop, if it can go on with one.
-std::optional<Heir> heir_of(const sy_host* host, const Connection& connection) {
+/// Whoever serves the same protocol now, if it can go on with a connection; never a canary.
+std::optional<Destination> heir_of(const sy_host* host, const Connection& connection) {
   const auto& giver = InstanceServices::of(host);
   const auto* loop = current_loop(host);
   if (loop == nullptr || loop->dispatch == nullptr || !giver.lineage) return std::nullopt;
@@ -28,7 +23,7 @@ std::optional<Heir> heir_of(const sy_host* host, const Connection& connection) {
   const auto fits = &taker != &giver && !taker.draining && taker.manifest_id == giver.manifest_id &&
                     taker.lineage && taker.lineage->format == giver.lineage->format;
   if (!fits) return std::nullopt;
-  return Heir{generation, route->index};
+  return Destination{generation, route->index};
 }
 
 sy_status join(const sy_host* host, std::uint32_t format, sy_inherit inherit, void* context) {

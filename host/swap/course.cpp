@@ -14,6 +14,7 @@ std::string_view passed(SwapPhase phase) noexcept {
       "activated",
       "healthy",
       "answered",
+      "canary passed",
       "flipped",
       "window",
       "committed",
@@ -29,7 +30,9 @@ std::optional<SwapPhase> after(SwapPhase phase, SwapEvent event) noexcept {
   switch (event) {
   case SwapEvent::Done: return static_cast<SwapPhase>(static_cast<std::uint8_t>(phase) + 1);
   case SwapEvent::Refused: return flipped ? RolledBack : Failed;
-  case SwapEvent::TakenBack: return flipped ? std::optional{RolledBack} : std::nullopt;
+  case SwapEvent::TakenBack:
+    if (phase == Canary) return Failed;
+    return flipped ? std::optional{RolledBack} : std::nullopt;
   case SwapEvent::Superseded: return flipped ? std::optional{Committed} : std::nullopt;
   case SwapEvent::Ending: return flipped ? Committed : Failed;
   }

@@ -6,7 +6,7 @@
 
 namespace switchyard::host {
 
-/// What a swap does at a time, in this order. Up to Flip the old generation has not noticed.
+/// What a swap does at a time, in this order. Up to Canary no client has noticed.
 enum class SwapPhase : std::uint8_t {
   Verify,   ///< copy the file, read what it says of itself
   Plan,     ///< its place among the others
@@ -15,19 +15,20 @@ enum class SwapPhase : std::uint8_t {
   Activate, ///< activate, its interfaces, what is registered with them
   Health,   ///< it says several times that it is well
   Answer,   ///< it answers in its protocols, where its manifest says what an answer is
+  Canary,   ///< it gets a share of the new connections and is watched, where that is asked for
   Flip,     ///< leases and new connections go to it
   Window,   ///< the old one stays ready; the new one is watched
   // How it ends:
   Committed,  ///< the old one leaves
   RolledBack, ///< the old one serves again, the new one leaves
-  Failed,     ///< the old one has served all the time, the new one is gone
+  Failed,     ///< the old one has served all the time, the new one is gone or leaves
 };
 
 inline constexpr auto kSwapPhases = static_cast<std::size_t>(SwapPhase::Failed) + 1;
 
 enum class SwapEvent : std::uint8_t {
-  Done,       ///< the phase has done what it is for; of the window: its time is over
-  Refused,    ///< it cannot; of the window: the new one is not well
+  Done,       ///< the phase has done what it is for; of canary and window: its time is over
+  Refused,    ///< it cannot; of canary and window: the new one is not well
   TakenBack,  ///< somebody wants the old one back
   Superseded, ///< the same plugin is to be swapped again
   Ending,     ///< the server stops
@@ -43,7 +44,7 @@ inline constexpr auto kSwapEvents = static_cast<std::size_t>(SwapEvent::Ending) 
 }
 
 /// What follows `phase` when `event` happens; nothing when the event cannot be, then: before the
-/// flip there is nothing to take back or to supersede, and an end is an end. Pure.
+/// flip there is nothing to supersede and only a canary to take back, and an end is an end. Pure.
 [[nodiscard]] std::optional<SwapPhase> after(SwapPhase phase, SwapEvent event) noexcept;
 
 } // namespace switchyard::host

@@ -1,5 +1,6 @@
 #include <host/plugin/plugin_set.hpp>
 #include <host/services/services.hpp>
+#include <host/swap/canary.hpp>
 #include <host/swap/candidate.hpp>
 #include <host/swap/hand_over.hpp>
 #include <host/swap/swap_plan.hpp>
@@ -46,11 +47,13 @@ constexpr std::string_view word(OnSwap on_swap) {
 OrRefusal<json::object> plan_swap(
     Generations& plugin,
     const std::string& library,
+    bool with_canary,
     const PluginSet& plugins,
     const Services& services) {
   auto& fresh = plugin.prepare(plugin.file(library));
   auto judged = fresh.verify();
   if (judged) judged = plugins.fits(plugin);
+  if (judged && with_canary) judged = Canary::possible(plugin);
   if (judged && HandOver::needed(plugin)) judged = HandOver::possible(plugin);
   if (judged) judged = try_out(fresh);
   const auto to = brief(fresh);

@@ -19,6 +19,7 @@ struct Services;
 [[nodiscard]] OrRefusal<boost::json::object> plan_swap(
     Generations& plugin,
     const std::string& library,
+    bool with_canary,
     const PluginSet& plugins,
     const Services& services);
 

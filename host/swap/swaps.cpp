@@ -2,6 +2,7 @@
 #include <host/plugin/staging.hpp>
 #include <host/services/services.hpp>
 #include <host/swap/admission.hpp>
+#include <host/swap/canary.hpp>
 #include <host/swap/candidate.hpp>
 #include <host/swap/course.hpp>
 #include <host/swap/departure.hpp>
@@ -33,17 +34,18 @@ using enum RefusalCode;
 
 namespace {
 
+/// Into how many parts a canary's time is cut; after each the reply says how it goes.
+constexpr int kCanaryReports = 10;
+
+/// A canary is looked at this often at least, so that no report is late by more.
+constexpr std::chrono::milliseconds kCanaryLookMax{60'000};
+
 json::object no_such(const std::string& name) {
   return failure("no plugin is named '" + name + "' in the configuration");
 }
 
 std::string said(const Instance& generation) {
   return "generation " + std::to_string(generation.generation());
-}
-
-ConnectionAccount account(const Instance& generation) {
-  const auto& services = generation.services();
-  return {.taken = services.taken, .failed = services.errors};
 }
 
 template <class Unit>
@@ -62,8 +64,11 @@ struct Swaps::State {
 
   [[nodiscard]] SwapStanding standing(const Generations& plugin) const;
   [[nodiscard]] std::optional<Refusal> not_now(const Generations& plugin) const;
-  std::shared_ptr<Swap>
-  begin(Generations& plugin, PluginOrigin origin, std::function<void(const Refusal& why)> failed);
+  std::shared_ptr<Swap> begin(
+      Generations& plugin,
+      PluginOrigin origin,
+      std::optional<CanaryTerms> canary,
+      std::function<void(const Refusal& why)> failed);
   void
   restart_users(const Generations& provider, const std::function<void(const Refusal&)>& failed);
   void depart(Generations& plugin, Instance& generation);
@@ -77,10 +82,18 @@ public:
       State& swaps,
       Generations& plugin,
       PluginOrigin origin,
+      std::optional<CanaryTerms> canary,
       std::function<void(const Refusal& why)> failed)
-      : swaps_{swaps}, plugin_{plugin}, origin_{std::move(origin)}, failed_{std::move(failed)} {}
+      : swaps_{swaps}, plugin_{plugin}, origin_{std::move(origin)}, failed_{std::move(failed)} {
+    if (canary) canary_.emplace(plugin, *canary);
+  }
 
   [[nodiscard]] SwapPhase phase() const noexcept { return phase_; }
+
+  /// Of the new generation, once it is verified.
+  [[nodiscard]] std::uint32_t generation() const noexcept { return generation_; }
+
+  [[nodiscard]] bool in_canary() const noexcept { return canary_ && phase_ == SwapPhase::Canary; }
 
   [[nodiscard]] const ControlReply& reply() const noexcept { return reply_; }
 
@@ -95,11 +108,16 @@ private:
   void step();
   OrRefusal<void> perform();
   OrRefusal<void> flip();
-  OrRefusal<void> judge();
+  OrRefusal<void> judge(bool last);
+  [[nodiscard]] json::object line_of(std::string_view phase) const;
   void passed_one(SwapPhase phase);
+  void open_canary();
+  void report_canary();
   void open_window();
-  void watch();
+  void watch(Clock::time_point over, Clock::duration interval);
+  void fail(SwapEvent event, const Refusal& why);
   void flip_back();
+  bool keeps(Instance& unwanted, bool followed);
   void end(const Refusal& why);
 
   State& swaps_;
@@ -114,7 +132,10 @@ private:
   HandOver hand_over_{plugin_};
   bool exclusive_ = false;
   std::chrono::microseconds pause_{0}; ///< in which nobody served
-  Clock::time_point flipped_;
+  std::optional<Canary> canary_;
+  Clock::duration::rep reported_ = 0; ///< parts of its time
+  Clock::time_point watched_;         ///< when the canary began, or the flip
+  ConnectionAccount as_canary_;       ///< what the window does not judge again
   std::chrono::microseconds flip_time_{0};
   bool hung_ = false; ///< the new one does not return from health()
   net::steady_timer timer_{*swaps_.around.context};
@@ -123,6 +144,7 @@ private:
 void Swaps::Swap::step() {
   if (ended(phase_)) return; // the server has begun to stop
   begun_ = Clock::now();
+  if (in_canary()) return open_canary();
   const auto done = perform();
   if (done) {
     happen(SwapEvent::Done);
@@ -143,7 +165,8 @@ OrRefusal<void> Swaps::Swap::perform() {
   }
   case SwapPhase::Plan: {
     exclusive_ = HandOver::needed(plugin_);
-    const auto fits = swaps_.around.plugins.fits(plugin_);
+    auto fits = swaps_.around.plugins.fits(plugin_);
+    if (fits && canary_) fits = Canary::possible(plugin_);
     return fits && exclusive_ ? HandOver::possible(plugin_) : fits;
   }
   case SwapPhase::Probe: return try_out(*candidate);
@@ -151,6 +174,7 @@ OrRefusal<void> Swaps::Swap::perform() {
   case SwapPhase::Activate: return begin_work(plugin_, exclusive_ ? &hand_over_ : nullptr);
   case SwapPhase::Health: return prove_well(*candidate);
   case SwapPhase::Answer: return prove_answers(swaps_.around, *candidate, hand_over_.pause());
+  case SwapPhase::Canary: return {}; // none was asked for
   case SwapPhase::Flip: return flip();
   default: BOOST_ASSERT(false); return {};
   }
@@ -158,7 +182,10 @@ OrRefusal<void> Swaps::Swap::perform() {
 
 OrRefusal<void> Swaps::Swap::flip() {
   if (auto late = hand_over_.in_time(swaps_.around.config.swap.pause); !late) return late;
-  flipped_ = Clock::now();
+  // Other plugins may have been swapped since the plan, and have taken a tag or lost an interface.
+  if (auto fits = swaps_.around.plugins.fits(plugin_); !fits) return fits;
+  watched_ = Clock::now();
+  as_canary_ = account_of(*plugin_.candidate());
   const auto done = host::flip(swaps_.around, plugin_);
   pause_ = std::chrono::duration_cast<std::chrono::microseconds>(hand_over_.pause());
   if (!done) return done.error();
@@ -180,20 +207,48 @@ void Swaps::Swap::happen(SwapEvent event, const Refusal& why) {
       swaps_.depart(plugin_, plugin_.retire());
     return end(why);
   case SwapPhase::RolledBack: flip_back(); return end(why);
-  case SwapPhase::Failed: return end(withdraw(swaps_.around, plugin_, hand_over_, why));
+  case SwapPhase::Failed: return fail(event, why);
   default: return begin();
   }
 }
 
-void Swaps::Swap::passed_one(SwapPhase phase) {
-  if (phase == SwapPhase::Answer && trials_of(*plugin_.candidate()).empty()) return;
-  json::object line{
-      {"phase", passed(phase)},
+json::object Swaps::Swap::line_of(std::string_view phase) const {
+  return {
+      {"phase", phase},
       {"plugin", plugin_.name()},
       {"generation", generation_},
       {"version", version_},
       {"took_us", since<std::chrono::microseconds>(begun_)}};
+}
+
+void Swaps::Swap::passed_one(SwapPhase phase) {
+  if (phase == SwapPhase::Answer && trials_of(*plugin_.candidate()).empty()) return;
+  if (phase == SwapPhase::Canary && !canary_) return;
+  auto line = line_of(passed(phase));
   if (phase == SwapPhase::Plan && exclusive_) line["one_way"] = HandOver::one_way(plugin_);
+  if (phase == SwapPhase::Canary) canary_->describe(line);
+  reply_.say(std::move(line));
+}
+
+void Swaps::Swap::open_canary() {
+  const auto [share, time] = canary_->terms();
+  canary_->begin(swaps_.around);
+  watched_ = Clock::now();
+  auto line = line_of("canary begun");
+  line["share"] = share;
+  line["time_ms"] = time.count();
+  reply_.say(std::move(line));
+  watch(watched_ + time, std::min(kCanaryLookMax, swaps_.around.config.swap.health_interval));
+}
+
+void Swaps::Swap::report_canary() {
+  const auto time = canary_->terms().time;
+  const auto gone = std::min<Clock::duration>(Clock::now() - watched_, time);
+  const auto parts = gone * kCanaryReports / time;
+  if (std::exchange(reported_, parts) == parts) return;
+  auto line = line_of("canary");
+  canary_->describe(line);
+  line["left_ms"] = std::chrono::ceil<std::chrono::milliseconds>(time - gone).count();
   reply_.say(std::move(line));
 }
 
@@ -218,59 +273,74 @@ void Swaps::Swap::open_window() {
   if (phase_ != SwapPhase::Window) return;
   if (window.count() == 0) return happen(SwapEvent::Done);
   begin_trial(swaps_.around, plugin_);
-  watch();
+  watch(watched_ + window, swaps_.around.config.swap.health_interval);
 }
 
-void Swaps::Swap::watch() {
-  const auto& limits = swaps_.around.config.swap;
-  const auto over = flipped_ + limits.window;
-  timer_.expires_at(std::min(over, Clock::now() + limits.health_interval));
-  timer_.async_wait([self = shared_from_this(), over](boost::system::error_code cancelled) {
-    if (cancelled || self->phase_ != SwapPhase::Window) return;
-    if (const auto well = self->judge(); !well) {
-      self->happen(SwapEvent::Refused, well.error());
-    } else if (Clock::now() >= over) {
-      self->happen(SwapEvent::Done);
-    } else {
-      self->watch();
-    }
+/// Judges the new one each `interval` until the phase is `over`.
+void Swaps::Swap::watch(Clock::time_point over, Clock::duration interval) {
+  timer_.expires_at(std::min(over, Clock::now() + interval));
+  timer_.async_wait([self = shared_from_this(), phase = phase_, over, interval](
+                        boost::system::error_code cancelled) {
+    if (cancelled || self->phase_ != phase) return;
+    const auto last = Clock::now() >= over;
+    if (const auto well = self->judge(last); !well)
+      return self->happen(SwapEvent::Refused, well.error());
+    if (last) return self->happen(SwapEvent::Done);
+    if (self->in_canary()) self->report_canary();
+    self->watch(over, interval);
   });
 }
 
 /// Whether the new one is well, by what it says and by what becomes of its connections.
-OrRefusal<void> Swaps::Swap::judge() {
-  auto& serving = plugin_.serving();
+OrRefusal<void> Swaps::Swap::judge(bool last) {
+  auto& fresh = in_canary() ? *plugin_.candidate() : plugin_.serving();
   const auto number = std::to_string(generation_);
-  const auto time = std::to_string(since<std::chrono::milliseconds>(flipped_)) + " ms";
-  const auto well = serving.health(); // its process may have ended, and be found so only now
-  if (const auto process = serving.isolated(); process && !process->last_end.empty())
-    return refuse(ProcessEnded, plugin_.name(), {number, time, process->last_end});
+  const auto time = std::to_string(since<std::chrono::milliseconds>(watched_)) + " ms";
+  const auto* event = in_canary() ? "the start of its canary" : "the flip";
+  const auto well = fresh.health(); // its process may have ended, and be found so only now
+  if (const auto process = fresh.isolated(); process && !process->last_end.empty())
+    return refuse(ProcessEnded, plugin_.name(), {number, time, event, process->last_end});
   if (!well) {
     hung_ = well.error().code == CallHung;
-    return refuse(NotWell, plugin_.name(), {number, time, well.error().text});
+    return refuse(NotWell, plugin_.name(), {number, time, event, well.error().text});
   }
-  const auto fresh = account(serving);
+  const auto account = account_of(fresh).since(as_canary_);
+  const auto before = in_canary() ? canary_->control() : account_of(*plugin_.warm());
   const auto limit = swaps_.around.config.swap.errors;
-  if (!fails_too_often(fresh, account(*plugin_.warm()), limit)) return {};
+  // To refuse a canary costs nothing: at its end it is judged by however few it has had.
+  if (!fails_too_often(account, before, limit, in_canary() && last ? 1 : kJudgedFrom)) return {};
   return refuse(
       TooManyErrors,
       plugin_.name(),
       {number,
-       std::to_string(fresh.failed),
-       std::to_string(fresh.taken),
+       std::to_string(account.failed),
+       std::to_string(account.taken),
        time,
+       event,
        std::to_string(limit)});
+}
+
+/// A candidate that has had clients drains; any other is ended at once.
+void Swaps::Swap::fail(SwapEvent event, const Refusal& why) {
+  if (auto* canary = plugin_.candidate(); canary != nullptr && canary->share() != 0) {
+    const auto followed = call_off_canary(swaps_.around, plugin_);
+    if (!keeps(*canary, followed) && event != SwapEvent::Ending) swaps_.depart(plugin_, *canary);
+  }
+  end(withdraw(swaps_.around, plugin_, hand_over_, why));
 }
 
 void Swaps::Swap::flip_back() {
   auto& unwanted = plugin_.serving();
   const auto followed = host::flip_back(swaps_.around, plugin_);
-  if (hung_ || !followed) {
-    unwanted.give_up(hung_ ? "health() hangs" : "a loop that is stuck may still lead to it");
-  } else {
-    swaps_.depart(plugin_, unwanted);
-  }
+  if (!keeps(unwanted, followed)) swaps_.depart(plugin_, unwanted);
   swaps_.restart_users(plugin_, [](const Refusal&) {}); // `plugin why` of the user says it
+}
+
+/// Leaves the code of `unwanted` in memory if it cannot be seen out. True when it has.
+bool Swaps::Swap::keeps(Instance& unwanted, bool followed) {
+  if (!hung_ && followed) return false;
+  unwanted.give_up(hung_ ? "health() hangs" : "a loop that is stuck may still lead to it");
+  return true;
 }
 
 void Swaps::Swap::end(const Refusal& why) {
@@ -329,12 +399,15 @@ std::optional<Refusal> Swaps::State::not_now(const Generations& plugin) const {
 
 /// Begins a swap; an open window of the same plugin ends.
 std::shared_ptr<Swaps::Swap> Swaps::State::begin(
-    Generations& plugin, PluginOrigin origin, std::function<void(const Refusal& why)> failed) {
+    Generations& plugin,
+    PluginOrigin origin,
+    std::optional<CanaryTerms> canary,
+    std::function<void(const Refusal& why)> failed) {
   if (const auto open = current.find(&plugin); open != current.end()) {
     const auto kept = open->second;
     kept->happen(SwapEvent::Superseded);
   }
-  auto begun = std::make_shared<Swap>(*this, plugin, std::move(origin), std::move(failed));
+  auto begun = std::make_shared<Swap>(*this, plugin, std::move(origin), canary, std::move(failed));
   current[&plugin] = begun;
   begun->begin();
   return begun;
@@ -352,7 +425,7 @@ void Swaps::State::restart_users(
     const auto open = current.find(user.plugin);
     if (open != current.end() && open->second->phase() != SwapPhase::Window) continue;
     auto& plugin = *around.plugins.find(user.plugin->name());
-    begin(plugin, plugin.again(), [failed, &plugin, &provider](const Refusal& why) {
+    begin(plugin, plugin.again(), std::nullopt, [failed, &plugin, &provider](const Refusal& why) {
       failed(refuse(NotRestarted, provider.name(), {plugin.name(), why.text}));
     });
   }
@@ -375,7 +448,8 @@ Swaps::Swaps(SwapSurroundings surroundings)
 
 Swaps::~Swaps() = default;
 
-ControlReply Swaps::swap(const std::string& name, const std::string& library) {
+ControlReply Swaps::swap(
+    const std::string& name, const std::string& library, std::optional<CanaryTerms> canary) {
   auto& s = *state_;
   auto* plugin = s.around.plugins.find(name);
   if (plugin == nullptr) return no_such(name);
@@ -387,17 +461,18 @@ ControlReply Swaps::swap(const std::string& name, const std::string& library) {
     const auto refusal = refusal_of({name, path, "the command line"}, origin.config);
     if (!refusal.empty()) return failure(refusal);
   }
-  return s.begin(*plugin, std::move(origin), {})->reply();
+  return s.begin(*plugin, std::move(origin), canary, {})->reply();
 }
 
-ControlReply Swaps::plan(const std::string& name, const std::string& library) {
+ControlReply Swaps::plan(
+    const std::string& name, const std::string& library, std::optional<CanaryTerms> canary) {
   auto& s = *state_;
   auto* plugin = s.around.plugins.find(name);
   if (plugin == nullptr) return no_such(name);
   if (!s.wanted) return failure(refuse(ServerEnds, name, {}).text);
   if (s.held) return failure(refuse(ReloadUnderWay, name, {}).text);
   if (plugin->candidate() != nullptr) return failure(refuse(SwapUnderWay, name, {}).text);
-  auto plan = plan_swap(*plugin, library, s.around.plugins, s.around.services);
+  auto plan = plan_swap(*plugin, library, canary.has_value(), s.around.plugins, s.around.services);
   if (!plan) return failure(plan.error().text);
   const auto refusal = s.not_now(*plugin);
   (*plan)["not_now"] = refusal ? refusal->text : std::string{};
@@ -409,13 +484,14 @@ ControlReply Swaps::take_back(const std::string& name) {
   auto* plugin = s.around.plugins.find(name);
   if (plugin == nullptr) return no_such(name);
   const auto open = s.current.find(plugin);
-  if (open == s.current.end() || open->second->phase() != SwapPhase::Window) {
+  if (open == s.current.end() ||
+      (open->second->phase() != SwapPhase::Window && !open->second->in_canary())) {
     if (const auto before = s.around.records.before(name); !before.empty())
       return swap(name, before);
     return failure(refuse(NothingToTakeBack, name, {}).text);
   }
   const auto kept = open->second;
-  const auto taken_back = plugin->serving().generation();
+  const auto taken_back = kept->generation();
   kept->happen(SwapEvent::TakenBack, refuse(TakenBack, name, {std::to_string(taken_back)}));
   const auto& serving = plugin->serving();
   return json::object{
@@ -425,10 +501,20 @@ ControlReply Swaps::take_back(const std::string& name) {
       {"taken_back", taken_back}};
 }
 
+ControlReply Swaps::call_off(const std::string& name) {
+  auto* plugin = state_->around.plugins.find(name);
+  if (plugin == nullptr) return no_such(name);
+  const auto open = state_->current.find(plugin);
+  if (open != state_->current.end() && open->second->in_canary()) return take_back(name);
+  return failure(refuse(NothingToCallOff, name, {name}).text);
+}
+
 json::object Swaps::last(std::string_view name) const {
   const auto* plugin = state_->around.plugins.find(name);
-  if (const auto now = state_->current.find(plugin); now != state_->current.end())
+  if (const auto now = state_->current.find(plugin); now != state_->current.end()) {
+    if (now->second->in_canary()) return {{"result", "canary"}};
     return {{"result", now->second->phase() == SwapPhase::Window ? "window" : "under way"}};
+  }
   const auto ended = state_->outcomes.find(plugin);
   return ended == state_->outcomes.end() ? json::object{} : ended->second;
 }

@@ -2,6 +2,7 @@
 
 #include <host/control/reply.hpp>
 #include <host/plugin/refusal.hpp>
+#include <host/swap/canary_terms.hpp>
 #include <host/swap/surroundings.hpp>
 
 #include <boost/json/object.hpp>
@@ -28,15 +29,20 @@ public:
 
   /// Begins to replace plugin `name` by what `library` holds (as in plugins.toml; empty: what is
   /// said there). The reply says each phase that has passed, and is answered at the flip, or as
-  /// soon as it fails.
-  [[nodiscard]] ControlReply swap(const std::string& name, const std::string& library);
+  /// soon as it fails. With `canary` the flip waits for that.
+  [[nodiscard]] ControlReply
+  swap(const std::string& name, const std::string& library, std::optional<CanaryTerms> canary = {});
 
   /// What swap() would do, as far as it can be known without running the new one in this process.
-  [[nodiscard]] ControlReply plan(const std::string& name, const std::string& library);
+  [[nodiscard]] ControlReply
+  plan(const std::string& name, const std::string& library, std::optional<CanaryTerms> canary = {});
 
-  /// Ends the window of the last swap with the generation before. When it is over: begins a swap to
-  /// the version before.
+  /// Ends the canary or the window of the last swap with the generation before. When that is over:
+  /// begins a swap to the version before.
   [[nodiscard]] ControlReply take_back(const std::string& name);
+
+  /// Ends its canary, and does nothing else: that may have ended by itself a moment ago.
+  [[nodiscard]] ControlReply call_off(const std::string& name);
 
   /// The swap that is under way, or else how the last one ended; empty when there was none.
   [[nodiscard]] boost::json::object last(std::string_view name) const;

@@ -10,6 +10,7 @@ import time
 import unittest
 
 import wire
+from canary import Canary
 from process import settles
 from server import PLUGINS, SANITIZED, SOAK, Server, command
 from swap import VERSIONS
@@ -93,6 +94,22 @@ class Interfaces(unittest.TestCase):
             self.assertEqual(calls.end(), [])
             self.assertGreater(calls.count, SWAPS)
             print(f"gRPC: {calls.count} calls, {SWAPS} swaps", flush=True)
+
+    def test_a_canary_of_grpc_has_what_is_registered(self):
+        with Server(
+            limits={"drain_timeout": "20s"},
+            listeners=[{"name": "grpc", "address": "127.0.0.1:0", "protocol": "grpc.external"}],
+            plugins={name: {"library": self.directory / f"{name}.so"} for name in ("grpc", "grpc_echo")},
+        ) as server:
+            Canary(self, server, "grpc", self.directory / "grpc.so", 99)
+            calls = UnaryCalls(server.address)
+            self.addCleanup(calls.end)
+            self.assertGreater(self.plugin(server, "grpc")["generations"][1]["connections"], 0)
+            command("plugin", "rollback", "grpc", "--socket", server.socket)
+            self.alone(server, "grpc")
+            before = calls.count
+            self.assertTrue(settles(lambda: calls.count > before + 100))
+            self.assertEqual(calls.end(), [])
 
     def test_streams_and_blocked_queries_end_complete(self):
         names = ("netrpc", "answerer", "grpc", "grpc_echo")

@@ -159,6 +159,18 @@ TEST(SwapText, TellsPhasesAndTheEnd) {
       "rpc 1.0.0 serves as generation 1 again; generation 2 leaves\n");
 }
 
+TEST(SwapText, TellsHowACanaryGoes) {
+  EXPECT_EQ(
+      phase_text(object(R"({"phase": "canary", "generation": 2, "taken": 3, "failed": 1,
+        "before": {"generation": 1, "taken": 27, "failed": 0}, "left_ms": 900})")),
+      "canary         generation 2 took 3 and failed 1, generation 1 took 27 and failed 0; 900 ms "
+      "left\n");
+  EXPECT_EQ(
+      phase_text(object(R"({"phase": "canary passed", "generation": 2, "taken": 0, "failed": 0})")),
+      "canary passed  generation 2 took 0 and failed 0; without a connection it has shown "
+      "little\n");
+}
+
 TEST(PlanText, NamesWhatTheSwapWouldMeet) {
   EXPECT_EQ(
       plan_text(object(R"({"plugin": "rpc", "from": {"version": "1.0.0", "library": "a.so"},

@@ -1,4 +1,6 @@
-switchyard_test(host_swap_rules_test SOURCES admission_test.cpp course_test.cpp judgement_test.cpp USES switchyard::host_swap_rules)
+switchyard_test(host_swap_rules_test
+  SOURCES admission_test.cpp canary_terms_test.cpp course_test.cpp judgement_test.cpp
+  USES switchyard::host_swap_rules switchyard::host_json)
 switchyard_test(host_swap_test
   SOURCES swaps_test.cpp ../broken_plugins/probe_main.cpp
   USES switchyard::host_swap switchyard::host_control)

@@ -10,7 +10,8 @@ using enum SwapEvent;
 
 TEST(SwapCourse, GoesOnePhaseAfterAnother) {
   auto phase = Verify;
-  for (const auto next : {Plan, Probe, Start, Activate, Health, Answer, Flip, Window, Committed}) {
+  for (const auto next :
+       {Plan, Probe, Start, Activate, Health, Answer, Canary, Flip, Window, Committed}) {
     const auto followed = after(phase, Done);
     ASSERT_EQ(followed, next) << passed(phase);
     phase = *followed;
@@ -31,7 +32,8 @@ TEST(SwapCourse, EndsWithTheOldOneUntilTheFlipAndWithOneOfTheTwoAfterIt) {
     const auto in_window = phase == Window;
     EXPECT_EQ(after(phase, Refused), in_window ? RolledBack : Failed);
     EXPECT_EQ(after(phase, Ending), in_window ? Committed : Failed);
-    EXPECT_EQ(after(phase, TakenBack), in_window ? std::optional{RolledBack} : std::nullopt);
+    const auto before_flip = phase == Canary ? std::optional{Failed} : std::nullopt;
+    EXPECT_EQ(after(phase, TakenBack), in_window ? std::optional{RolledBack} : before_flip);
     EXPECT_EQ(after(phase, Superseded), in_window ? std::optional{Committed} : std::nullopt);
     EXPECT_NE(after(phase, Done), std::nullopt);
   }

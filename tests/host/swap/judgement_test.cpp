@@ -29,5 +29,11 @@ TEST(SwapJudgement, ComparesWithTheLimitAndWithTheGenerationBefore) {
     EXPECT_EQ(fails_too_often(c.fresh, c.before, c.errors), c.fails) << c.what;
 }
 
+TEST(SwapJudgement, TakesAFewWhenItIsToldTo) {
+  EXPECT_TRUE(fails_too_often({1, 1}, {100, 0}, 10, 1));
+  EXPECT_FALSE(fails_too_often({1, 0}, {100, 0}, 10, 1));
+  EXPECT_FALSE(fails_too_often({0, 0}, {100, 0}, 10, 1));
+}
+
 } // namespace
 } // namespace switchyard::host

@@ -63,6 +63,25 @@ protected:
     return json::serialize(swaps->last(name));
   }
 
+  /// Swaps "tag_64" for itself, up to where its canary has begun and has not been looked at.
+  ControlReply begin_canary(const CanaryTerms& terms) {
+    auto reply = swaps->swap("tag_64", "", terms);
+    run_until(*context, [&] {
+      const auto* candidate = plugin("tag_64").candidate();
+      return reply.ended() || (candidate != nullptr && candidate->share() != 0);
+    });
+    return reply;
+  }
+
+  /// Who gets the next `count` connections of tag 64: a generation a digit.
+  [[nodiscard]] std::string destinations(int count) const {
+    const auto& dispatch = *set->dispatch();
+    std::string all;
+    while (count-- > 0)
+      all += std::to_string(dispatch.next(*dispatch.routes.by_tag(64)).generation.generation());
+    return all;
+  }
+
   Yard yard{0ms};
   const std::shared_ptr<net::io_context> context = std::make_shared<net::io_context>(1);
   SwapRecords records = *SwapRecords::open(yard.data_dir());
@@ -244,6 +263,103 @@ TEST_F(Swapping, CutsWhatDoesNotDrain) {
   start({"drain_in_abort"});
   EXPECT_EQ(answer(swaps->swap("drain_in_abort", "")), "");
   run_until(*context, [&] { return plugin("drain_in_abort").leaving().empty(); });
+}
+
+TEST_F(Swapping, SpreadsTheShareOfACanaryEvenly) {
+  yard.config.swap.window = 0ms;
+  start({"one", "tag_64"});
+  const auto reply = begin_canary({25, 1h});
+  EXPECT_EQ(switched, set->dispatch());
+  EXPECT_EQ(destinations(12), "211121112111");
+  EXPECT_EQ(answer(swaps->swap("one", "")), "");
+  EXPECT_EQ(destinations(8), "21112111") << "the flip of another plugin leaves it";
+
+  EXPECT_EQ(answer(swaps->take_back("tag_64")), "");
+  EXPECT_EQ(destinations(8), "11111111");
+  EXPECT_EQ(answer(reply), "plugin tag_64: generation 2 was taken back");
+  run_until(*context, [&] { return plugin("tag_64").live() == 1; });
+}
+
+TEST_F(Swapping, FlipsACanaryThatHasLastedItsTime) {
+  start({"tag_64"});
+  EXPECT_EQ(answer(swaps->swap("tag_64", "", CanaryTerms{25, 1ms})), "");
+  std::erase(phases, "canary"); // as many as the machine had time for
+  EXPECT_THAT(
+      std::vector(phases.end() - 4, phases.end()),
+      ElementsAre("healthy", "canary begun", "canary passed", "flipped"));
+  EXPECT_EQ(destinations(4), "2222");
+}
+
+TEST_F(Swapping, JudgesACanaryAtItsEndByHoweverFew) {
+  start({"tag_64"});
+  auto& old = plugin("tag_64").serving().services();
+  old.taken = old.errors = 1000; // long ago, and no excuse
+  const auto reply = begin_canary({25, 1ms});
+  old.taken += 3;
+  auto& fresh = plugin("tag_64").candidate()->services();
+  fresh.taken = fresh.errors = 1;
+  EXPECT_THAT(answer(reply), HasSubstr("generation 2 failed 1 of its 1 connections"));
+  EXPECT_EQ(destinations(4), "1111");
+}
+
+TEST_F(Swapping, DoesNotExcuseACanaryByWhatBefallsOlderConnections) {
+  start({"tag_64"});
+  auto& old = plugin("tag_64").serving().services();
+  old.connections = 1000;
+  const auto reply = begin_canary({25, 1ms});
+  old.connections = 0;
+  old.taken = old.errors = 5;
+  auto& fresh = plugin("tag_64").candidate()->services();
+  fresh.taken = fresh.errors = 2;
+  EXPECT_THAT(answer(reply), HasSubstr("generation 2 failed 2 of its 2 connections"));
+}
+
+TEST_F(Swapping, JudgesTheWindowByWhatFollowsTheCanary) {
+  yard.config.swap.window = 1h;
+  yard.config.swap.health_interval = 1ms;
+  start({"tag_64"});
+  const auto reply = begin_canary({25, 1ms});
+  auto& fresh = plugin("tag_64").candidate()->services();
+  fresh.taken = 10'000;
+  EXPECT_EQ(answer(reply), "");
+  fresh.taken += 10;
+  fresh.errors = 10;
+  run_until(*context, [&] { return plugin("tag_64").serving().generation() == 1; });
+  EXPECT_THAT(outcome("tag_64"), HasSubstr("failed 10 of its 10 connections"));
+}
+
+TEST_F(Swapping, CallsOffNothingButACanary) {
+  yard.config.swap.window = 0ms;
+  start({"one"});
+  EXPECT_EQ(answer(swaps->swap("one", yard.put("tag_64"))), "");
+  EXPECT_THAT(answer(swaps->call_off("one")), HasSubstr("has no canary"));
+  EXPECT_EQ(plugin("one").serving().generation(), 2U);
+}
+
+TEST_F(Swapping, RefusesTheFlipOfWhatHasCeasedToFit) {
+  start({"one", "two"});
+  const auto first = swaps->swap("one", yard.put("tag_64")); // they take their steps in turn
+  const auto second = swaps->swap("two", yard.put("tag_64_too"));
+  EXPECT_EQ(answer(first), "");
+  EXPECT_THAT(answer(second), HasSubstr("tag 64"));
+  EXPECT_EQ(plugin("two").serving().generation(), 1U);
+}
+
+TEST_F(Swapping, KeepsAProviderThatACandidateIsAboutToUse) {
+  start({"clock", "one"});
+  const auto reply = swaps->swap("one", yard.put("alarm_well"));
+  run_until(*context, [&] { return plugin("one").candidate() != nullptr; });
+  EXPECT_THAT(answer(swaps->swap("clock", "")), HasSubstr("shares interfaces with plugin one"));
+  EXPECT_EQ(answer(reply), "");
+}
+
+TEST_F(Swapping, KeepsACanaryThatAStuckLoopMayLeadTo) {
+  start({"tag_64"});
+  static_cast<void>(begin_canary({25, 1h}));
+  stuck = "loop 1 is stuck";
+  EXPECT_EQ(answer(swaps->take_back("tag_64")), "");
+  EXPECT_EQ(plugin("tag_64").retained(), 1U);
+  EXPECT_EQ(destinations(4), "1111");
 }
 
 TEST_F(Swapping, ShowsItsPlanAndChangesNothing) {

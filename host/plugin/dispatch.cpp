@@ -1,0 +1,20 @@
+#include <host/plugin/dispatch.hpp>
+#include <host/plugin/instance.hpp>
+
+#include <algorithm>
+
+namespace switchyard::host {
+
+Destination Dispatch::next(const Route& route) const noexcept {
+  for (const auto& [plugin, canary, share, offered] : diversions) {
+    if (plugin != route.plugin) continue;
+    const auto& protocols = canary.manifest()->protocols;
+    const auto same = std::ranges::find(protocols, route.protocol, &Protocol::name);
+    if (same == protocols.end()) continue;
+    if (offered.fetch_add(1, std::memory_order_relaxed) * share % 100 < share)
+      return {canary, static_cast<std::uint32_t>(same - protocols.begin())};
+  }
+  return {*plugins[route.plugin], route.index};
+}
+
+} // namespace switchyard::host
