@@ -1,6 +1,19 @@
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(grpcpp REQUIRED IMPORTED_TARGET grpc++>=1.51)
 find_package(ZLIB REQUIRED)
+
+# Not by pkg_check_modules(): its twenty questions take most of a minute, for each walks all of Abseil's files. And what
+# gRPC's headers use inline of Abseil's mutex is missing in grpc++.pc.
+execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --atleast-version=1.51 grpc++ RESULT_VARIABLE missing)
+if(missing)
+  message(FATAL_ERROR "gRPC C++ 1.51 or later is needed: packaging/install-dependencies build")
+endif()
+add_library(grpcpp INTERFACE)
+find_path(GRPCPP_INCLUDE_DIR grpcpp/grpcpp.h REQUIRED)
+target_include_directories(grpcpp SYSTEM INTERFACE ${GRPCPP_INCLUDE_DIR})
+foreach(library grpc++ grpc gpr absl_synchronization)
+  find_library(${library}_LIBRARY ${library} REQUIRED)
+  target_link_libraries(grpcpp INTERFACE ${${library}_LIBRARY})
+endforeach()
 
 # What is registered, and the services that tell of it: nothing of gRPC.
 set(schemas ${PROJECT_SOURCE_DIR}/proto/public)
@@ -27,9 +40,8 @@ add_library(plugin_grpc STATIC
 add_library(switchyard::plugin_grpc ALIAS plugin_grpc)
 target_include_directories(plugin_grpc PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_options(plugin_grpc PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
-# The functions of absl's mutex that gRPC's headers use inline are missing in grpc++.pc.
 target_link_libraries(plugin_grpc
-  PUBLIC switchyard::plugin_grpc_services switchyard::proto_http2 PkgConfig::grpcpp absl_synchronization
+  PUBLIC switchyard::plugin_grpc_services switchyard::proto_http2 grpcpp
   PRIVATE switchyard::proto_settings ZLIB::ZLIB switchyard_warnings)
 target_link_options(plugin_grpc INTERFACE -Wl,--as-needed)
 

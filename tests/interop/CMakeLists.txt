@@ -109,10 +109,8 @@ if(TARGET grpc AND DEBIAN_PYTHON)
     "SWITCHYARD_BINARY=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/switchyard;SWITCHYARD_PLUGINS=${CMAKE_LIBRARY_OUTPUT_DIRECTORY};INTEROP_GRPC=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_grpc")
 
   # By itself: it reports how late calls were.
-  find_package(PkgConfig REQUIRED)
-  pkg_check_modules(grpcpp REQUIRED IMPORTED_TARGET grpc++>=1.51)
   add_executable(interop_grpc_load grpc_load/main.cpp)
-  target_link_libraries(interop_grpc_load PRIVATE PkgConfig::grpcpp absl_synchronization switchyard_warnings)
+  target_link_libraries(interop_grpc_load PRIVATE grpcpp switchyard_warnings)
   switchyard_optimised(interop_grpc_load)
   add_test(NAME interop:swap COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/swap_clients.py --verbose)
   set_tests_properties(interop:swap PROPERTIES LABELS interop TIMEOUT 3600 RUN_SERIAL TRUE ENVIRONMENT

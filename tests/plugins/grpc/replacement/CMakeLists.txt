@@ -1,11 +1,8 @@
 add_subdirectory(next)
 
 # The client is a process of its own: gRPC counts its users in a process.
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(grpcpp REQUIRED IMPORTED_TARGET grpc++>=1.51)
 add_executable(grpc_replacement_client client.cpp)
-target_link_libraries(grpc_replacement_client PRIVATE
-  proto_status_next PkgConfig::grpcpp absl_synchronization switchyard_warnings)
+target_link_libraries(grpc_replacement_client PRIVATE proto_status_next grpcpp switchyard_warnings)
 
 switchyard_test(plugins_grpc_replacement
   SOURCES client_process.cpp footprint.cpp generation.cpp replacing_host.cpp replacement_test.cpp service.cpp
