@@ -30,8 +30,8 @@ find_package(Threads REQUIRED)
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  # Relative paths and one language, so that two clones and two presets share what they can.
-  set(launcher ${CMAKE_COMMAND} -E env --unset=LC_ALL --unset=LC_CTYPE --unset=LC_MESSAGES LANG=C.UTF-8
+  # Relative paths and one language, so that builds in other folders can find what this one has compiled.
+  set(launcher env -u LC_ALL -u LC_CTYPE -u LC_MESSAGES LANG=C.UTF-8
     CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
   # Else a file that the cache lacks is preprocessed twice. Only so are the files of another clone found, though.
   if(NOT DEFINED ENV{CCACHE_NODEPEND})
@@ -68,4 +68,7 @@ add_subdirectory(plugins)
 add_subdirectory(packaging)
 if(BUILD_TESTING)
   add_subdirectory(tests)
+endif()
+if(CMAKE_UNITY_BUILD)
+  include(packaging/precompiled_headers.cmake)
 endif()

@@ -79,7 +79,3 @@ foreach(folder tidy peer proto sdk host plugins system)
   add_subdirectory(${folder})
 endforeach()
 add_subdirectory(interop ${foreign})
-
-if(SWITCHYARD_FUZZERS AND CMAKE_UNITY_BUILD) # `fuzz` does without, and so finds a forgotten include
-  include(fuzz_headers.cmake)
-endif()

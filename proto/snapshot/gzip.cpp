@@ -116,7 +116,7 @@ Result<Gunzip::Step> Gunzip::read(std::span<const std::byte> in, std::span<std::
     if (said == Z_MEM_ERROR) throw std::bad_alloc{};
     if (said == Z_OK && stream_->avail_in > 0 && stream_->avail_out > 0) continue;
     if (said == Z_OK || said == Z_BUF_ERROR) break;
-    failed_ = problem_of(*stream_);
+    failed_.emplace(problem_of(*stream_));
     if (stream_->avail_out == room) return *failed_;
     break;
   }
