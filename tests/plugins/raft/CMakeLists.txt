@@ -9,7 +9,8 @@ switchyard_fuzz(raft_core SOURCES core_fuzz.cpp USES switchyard::plugin_raft_cor
   CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
 switchyard_fuzz(raft_segment SOURCES segment_fuzz.cpp USES switchyard::plugin_raft_core
   CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/segment_corpus)
-switchyard_fuzz(raft_hand_over SOURCES hand_over_fuzz.cpp USES switchyard::plugin_raft
+switchyard_fuzz(raft_hand_over SOURCES hand_over_fuzz.cpp ${PROJECT_SOURCE_DIR}/plugins/raft/driver/hand_over.cpp
+  USES switchyard::sdk switchyard::plugin_raft_core switchyard::proto_json
   CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/hand_over_corpus)
 
 switchyard_test(plugins_raft
