@@ -12,6 +12,15 @@ function(switchyard_optimised target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O2>)
 endfunction()
 
+# What only the stage `long` needs is no part of a release's `all`: a first `make test` has no time for it.
+add_custom_target(long)
+function(switchyard_long)
+  add_dependencies(long ${ARGN})
+  if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
+    set_target_properties(${ARGN} PROPERTIES EXCLUDE_FROM_ALL ON)
+  endif()
+endfunction()
+
 add_library(switchyard_test_options INTERFACE)
 target_link_libraries(switchyard_test_options INTERFACE switchyard_warnings GTest::gtest GTest::gmock)
 
