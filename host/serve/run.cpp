@@ -107,7 +107,7 @@ ControlReply answer(
   }
   const auto swap = [&](std::optional<CanaryTerms> canary) {
     const auto library = text(request, "library");
-    return flag(request, "dry_run") ? swaps.plan(name, library, canary)
+    return flag(request, "dry_run") ? swaps.plan(name, library, canary.has_value())
                                     : swaps.swap(name, library, canary);
   };
   if (command == "plugin.swap") return swap(std::nullopt);

@@ -49,10 +49,4 @@ void Canary::describe(boost::json::object& line) const {
       {"generation", plugin_.serving().generation()}, {"taken", old.taken}, {"failed", old.failed}};
 }
 
-bool call_off_canary(const SwapSurroundings& around, Generations& plugin) {
-  plugin.dismiss();
-  around.plugins.reroute();
-  return !around.follow_plugins();
-}
-
 } // namespace switchyard::host

@@ -46,8 +46,4 @@ private:
   std::uint64_t open_ = 0;   ///< the same
 };
 
-/// The candidate of `plugin` gets no more connections, and is among those that leave. False when a
-/// loop that is stuck may still lead to it.
-[[nodiscard]] bool call_off_canary(const SwapSurroundings& around, Generations& plugin);
-
 } // namespace switchyard::host

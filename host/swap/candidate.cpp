@@ -1,5 +1,6 @@
-#include <host/plugin/plugin_set.hpp>
+#include <host/plugin/generations.hpp>
 #include <host/swap/candidate.hpp>
+#include <host/swap/flip.hpp>
 #include <host/swap/hand_over.hpp>
 
 #include <string>
@@ -44,8 +45,7 @@ Refusal withdraw(
   auto& lost = plugin.serving();
   const auto number = std::to_string(lost.generation());
   auto refusal = refuse(NotGoneOn, plugin.name(), {number, back.error().text, why.text});
-  around.plugins.reroute();
-  const auto stuck = around.follow_plugins();
+  const auto stuck = reroute(around);
   if (lost.code_stays()) return refusal;
   if (stuck) {
     lost.give_up(*stuck);

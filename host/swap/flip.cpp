@@ -45,12 +45,6 @@ private:
   std::size_t held_ = 0;
 };
 
-/// Leases and loops lead to whoever serves now. The sentence of a loop that does not follow.
-std::optional<std::string> reroute(const SwapSurroundings& around) {
-  around.plugins.reroute();
-  return around.follow_plugins();
-}
-
 /// A reload is told what stands in the place of the library that plugins.toml names.
 void put_in_place(const SwapSurroundings& around, Generations& plugin, const std::string& path) {
   auto config = plugin.config();
@@ -61,6 +55,11 @@ void put_in_place(const SwapSurroundings& around, Generations& plugin, const std
 }
 
 } // namespace
+
+std::optional<std::string> reroute(const SwapSurroundings& around) {
+  around.plugins.reroute();
+  return around.follow_plugins();
+}
 
 OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin) {
   auto& before = plugin.serving();

@@ -4,11 +4,16 @@
 #include <host/swap/surroundings.hpp>
 
 #include <chrono>
+#include <optional>
+#include <string>
 
 namespace switchyard::host {
 
 class Generations;
 class Instance;
+
+/// Leases and loops lead to whoever serves now. The sentence of a loop that does not follow.
+[[nodiscard]] std::optional<std::string> reroute(const SwapSurroundings& around);
 
 /// The candidate of `plugin` takes over what the generation that serves has registered with others,
 /// leases on its interfaces, and its role; that one is warm then. New connections still go to the

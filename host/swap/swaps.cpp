@@ -323,7 +323,8 @@ OrRefusal<void> Swaps::Swap::judge(bool last) {
 /// A candidate that has had clients drains; any other is ended at once.
 void Swaps::Swap::fail(SwapEvent event, const Refusal& why) {
   if (auto* canary = plugin_.candidate(); canary != nullptr && canary->share() != 0) {
-    const auto followed = call_off_canary(swaps_.around, plugin_);
+    plugin_.dismiss();
+    const auto followed = !reroute(swaps_.around);
     if (!keeps(*canary, followed) && event != SwapEvent::Ending) swaps_.depart(plugin_, *canary);
   }
   end(withdraw(swaps_.around, plugin_, hand_over_, why));
@@ -464,15 +465,14 @@ ControlReply Swaps::swap(
   return s.begin(*plugin, std::move(origin), canary, {})->reply();
 }
 
-ControlReply Swaps::plan(
-    const std::string& name, const std::string& library, std::optional<CanaryTerms> canary) {
+ControlReply Swaps::plan(const std::string& name, const std::string& library, bool canary) {
   auto& s = *state_;
   auto* plugin = s.around.plugins.find(name);
   if (plugin == nullptr) return no_such(name);
   if (!s.wanted) return failure(refuse(ServerEnds, name, {}).text);
   if (s.held) return failure(refuse(ReloadUnderWay, name, {}).text);
   if (plugin->candidate() != nullptr) return failure(refuse(SwapUnderWay, name, {}).text);
-  auto plan = plan_swap(*plugin, library, canary.has_value(), s.around.plugins, s.around.services);
+  auto plan = plan_swap(*plugin, library, canary, s.around.plugins, s.around.services);
   if (!plan) return failure(plan.error().text);
   const auto refusal = s.not_now(*plugin);
   (*plan)["not_now"] = refusal ? refusal->text : std::string{};

@@ -35,7 +35,7 @@ public:
 
   /// What swap() would do, as far as it can be known without running the new one in this process.
   [[nodiscard]] ControlReply
-  plan(const std::string& name, const std::string& library, std::optional<CanaryTerms> canary = {});
+  plan(const std::string& name, const std::string& library, bool canary = false);
 
   /// Ends the canary or the window of the last swap with the generation before. When that is over:
   /// begins a swap to the version before.
