@@ -362,6 +362,16 @@ TEST_F(Swapping, KeepsACanaryThatAStuckLoopMayLeadTo) {
   EXPECT_EQ(destinations(4), "1111");
 }
 
+TEST_F(Swapping, TakesTheShareOfACanaryAwayWhenItsFlipFails) {
+  start({"tag_64"});
+  const auto reply = begin_canary({25, 1ms});
+  stuck = "loop 1 is stuck";
+  EXPECT_EQ(answer(reply), "plugin tag_64: cannot begin to serve: loop 1 is stuck");
+  EXPECT_THAT(phases, testing::Contains("canary passed"));
+  EXPECT_EQ(plugin("tag_64").retained(), 1U) << "the loop may still lead to it";
+  EXPECT_EQ(destinations(4), "1111");
+}
+
 TEST_F(Swapping, ShowsItsPlanAndChangesNothing) {
   start({"clock", "alarm"});
   EXPECT_EQ(answer(swaps->plan("clock", "")), "");
