@@ -5,35 +5,26 @@ import collections
 import contextlib
 import os
 import signal
-import subprocess
 import unittest
 
 import wire
-from process import settles
-from server import BINARY, START, Server, command
+from process import Process, settles
+from server import BINARY, Server, command
 from swap import SWAPPED, Callers, Swap, setUpModule, tearDownModule, version  # noqa: F401
 
 
-class Canary:
+class Canary(Process):
     """`plugin swap` in a process of its own, whose canary has begun and lasts until something ends it."""
 
     def __init__(self, case, server, plugin, file, share):
-        words = ["plugin", "swap", plugin, file, "--canary", share, "--canary-for", "1h", "--socket", server.socket]
-        self.child = subprocess.Popen([BINARY, *map(str, words)], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        super().__init__([BINARY, "plugin", "swap", plugin, file, "--canary", share, "--canary-for", "1h", "--socket", server.socket])
         case.addCleanup(self.kill)
-        self.begun = next((line for line in self.child.stdout if line.startswith("canary")), None)
-        case.assertIsNotNone(self.begun, "it has ended before its canary")
+        self.begun = self.wait_for_line("^canary.*")[0]
 
     def refusal(self):
-        _, said = self.child.communicate(timeout=START)
-        if self.child.returncode != 1:
-            raise AssertionError(f"exit code {self.child.returncode}: {said}")
-        return said.strip()
-
-    def kill(self):
-        if self.child.returncode is None:
-            self.child.kill()
-            self.child.communicate()
+        if (code := self.wait()) != 1:
+            raise AssertionError(f"exit code {code}\n{self.log}")
+        return self.log.splitlines()[-1]
 
 
 def word(server):
