@@ -271,6 +271,13 @@ protected:
             }};
   }
 
+  /// Until what has been posted to Node::files() has run; not what that has posted in turn.
+  void wait_for_files() {
+    std::promise<void> reached;
+    node->files().post([&reached] { reached.set_value(); });
+    reached.get_future().wait();
+  }
+
   FakeHost host;
   const Metrics metrics{Host{host.get()}};
   Nobody nobody;

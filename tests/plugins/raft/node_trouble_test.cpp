@@ -285,9 +285,9 @@ TEST_F(RaftTrouble, TakesCallsAgainWhenItGoesOnAfterAStateHasCome) {
   host.on_loop(0, [] {}); // the core has the call now
   static_cast<void>(node->quiet());
   idle.set_value();
-  std::promise<void> ended;
-  node->files().post([&ended] { ended.set_value(); });
-  ended.get_future().wait();
+  wait_for_files(); // its one piece is copied
+  wait_for_files(); // no other follows
+  wait_for_files(); // its end is told
   host.on_loop(0, [this] { node->go_on(); });
   EXPECT_EQ(restored.get().status, SY_AGAIN);
   EXPECT_EQ(apply("b"), "2");
@@ -320,9 +320,7 @@ protected:
     const auto bytes = std::as_bytes(std::span{book});
     node->receive_snapshot(receipt, {bytes.begin(), bytes.end()}, [] {});
     node->end_snapshot(receipt, true);
-    std::promise<void> written;
-    node->files().post([&written] { written.set_value(); });
-    written.get_future().wait();
+    wait_for_files();
   }
 
   const std::shared_ptr<Leader> leader = std::make_shared<Leader>();
