@@ -2,7 +2,8 @@
 """netrpc and gRPC swapped by turns under clients that nobody here wrote: no call fails, and nothing is left behind.
 
 16 calls in flight each: Go's net/rpc over hashicorp's yamux, grpc-js and gRPC's C++ library, these two with a stream as
-well. How late calls were is printed, beside what they took before the first swap; it is not judged here.
+well. How late calls were is printed, beside what they took before the first swap and how long the machine itself has stood
+still; it is not judged here.
 """
 
 import contextlib
@@ -51,6 +52,14 @@ class Latencies:
 
     def beside(self, rest):
         return f"{self.calls} calls, p99.9 {self.p999} ms, worst {self.counts[-1][0]} ms, {self.above(rest.p999 + LATE)} late"
+
+
+def standstills(account):
+    """What standstill.py has seen, in words."""
+    if not account["took"]:
+        return "not watched"
+    naps = Latencies(account)
+    return f"{naps.counts[-1][0]} ms at most, {naps.above(LATE)} times more than {LATE}"
 
 
 class Client:
@@ -116,6 +125,8 @@ class SwapUnderForeignClients(unittest.TestCase):
         for name, words in clients.items():
             self.clients[name] = Client(*words, env=environment)
             self.addCleanup(self.clients[name].kill)
+        self.machine = Client(sys.executable, "-B", pathlib.Path(__file__).with_name("standstill.py"))
+        self.addCleanup(self.machine.kill)
 
     def swap(self, name, file):
         said = command("plugin", "swap", name, file, "--json", "--socket", self.server.socket)
@@ -149,10 +160,11 @@ class SwapUnderForeignClients(unittest.TestCase):
     def test_no_call_fails(self):
         self.start_clients()
         time.sleep(WARM_UP)
-        for client in self.clients.values():
+        for client in (*self.clients.values(), self.machine):
             client.account()  # what it took to begin is nobody's measure
         time.sleep(QUIET)
         quiet = {name: client.account() for name, client in self.clients.items()}
+        machine_at_rest = self.machine.account()
 
         flips, descriptors = [], []
         for number in range(SWAPS):
@@ -165,6 +177,7 @@ class SwapUnderForeignClients(unittest.TestCase):
                 descriptors.append(self.footprint()[2])
         threads_after, memory_after, _ = self.footprint()
 
+        print(f"the machine stood still: {standstills(self.machine.end())}; at rest {standstills(machine_at_rest)}")
         for name, client in self.clients.items():
             account = client.end()
             rest, swapped = Latencies(quiet[name]), Latencies(account)
