@@ -76,8 +76,8 @@ def load(program, servers, *words):
     return json.loads(done.stdout)
 
 
-def calls(program, servers, method, in_flight, seconds):
-    said = load(program, servers, "--method", *method.split(), "--streams", in_flight, "--d", f"{seconds}s", "--warmup", "1s")
+def calls(program, servers, method, in_flight, seconds, warm_up=1):
+    said = load(program, servers, "--method", *method.split(), "--streams", in_flight, "--d", f"{seconds}s", "--warmup", f"{warm_up}s")
     return {
         "server CPU, µs a call": said["server_cpu_us_per_op"],
         "rate, calls/s": said["ops_per_s"],
