@@ -113,7 +113,9 @@ class Canaries(Swap):
             Canary(self, server, "netrpc", version("netrpc_next"), 1)
             with wire.dial(server.address) as first:
                 wire.call(first, wire.request(1, "Answer.Now"), wire.response(1, "Answer.Now"), bytes([wire.RPC]))
-                self.assertEqual([each["connections"] for each in self.plugin(server, "netrpc")["generations"]], [0, 1])
+                counts = lambda: [each["connections"] for each in self.plugin(server, "netrpc")["generations"]]  # noqa: E731
+                settles(lambda: counts() == [0, 1])  # a trial connection is closed first, and counted off then
+                self.assertEqual(counts(), [0, 1])
                 command("plugin", "rollback", "netrpc", "--socket", server.socket)
                 self.alone(server, "netrpc")
                 wire.call(first, wire.request(2, "Answer.Now"), wire.response(2, "Answer.Now"))
