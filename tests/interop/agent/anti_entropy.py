@@ -1,4 +1,7 @@
-"""The agent and the catalog agree again, whatever was done behind the agent's back, and then leave each other alone."""
+"""The agent and the catalog agree again, whatever was done behind the agent's back, and then leave each other alone.
+
+The agent also compares unasked, at any moment: that something was done shows in an index, which stays when it has been undone.
+"""
 
 from cases import Case
 from stage import NODE, until
@@ -17,6 +20,9 @@ class AntiEntropy(Case):
     def health(self):
         return self.agent.get(f"/v1/health/service/{self.name}").json
 
+    def service(self):
+        return self.health()[0]["Service"]
+
     def test_what_agrees_is_not_written_again(self):
         """Every kind of empty and filled list and map must come back as it was sent."""
         self.put("/v1/agent/service/register", {"Name": f"{self.name}-bare"})
@@ -34,8 +40,9 @@ class AntiEntropy(Case):
         self.assertEqual(again, [], "nothing differs, so nothing is registered")
 
     def test_what_was_deregistered_comes_back(self):
+        created = self.service()["CreateIndex"]
         self.put("/v1/catalog/deregister", {"Node": NODE, "ServiceID": self.name})
-        self.assertEqual(self.health(), [])
+        self.assertNotIn(created, [entry["Service"]["CreateIndex"] for entry in self.health()], "gone, or made anew already")
         self.agent.full_sync()
         self.assertEqual(until(self.health, "the agent registers it again")[0]["Service"]["Tags"], ["t"])
         until(lambda: f"service:{self.name}" in [check["CheckID"] for check in self.health()[0]["Checks"]], "and its check")
@@ -62,17 +69,18 @@ class AntiEntropy(Case):
         until(lambda: not self.agent.get(f"/v1/catalog/service/{stranger}").json, "the agent deregisters it")
 
     def test_what_was_changed_is_put_right(self):
+        modified = self.service()["ModifyIndex"]
         self.put("/v1/catalog/register", {"Node": NODE, "SkipNodeUpdate": True, "Service": {"Service": self.name, "Tags": ["other"], "Port": 9}})
-        self.assertEqual(self.health()[0]["Service"]["Port"], 9)
+        self.assertGreater(self.service()["ModifyIndex"], modified, "changed, or put right already")
         self.agent.full_sync()
-        until(lambda: (self.health()[0]["Service"]["Port"], self.health()[0]["Service"]["Tags"]) == (0, ["t"]), "the agent writes its own")
+        until(lambda: (self.service()["Port"], self.service()["Tags"]) == (0, ["t"]), "the agent writes its own")
 
     def test_a_restart_of_the_agent(self):
         self.agent.restart()
         self.agent.synced()
         begin = len(self.agent.process.lines)
         self.agent.full_sync()
-        self.assertEqual(self.health()[0]["Service"]["Tags"], ["t"])
+        self.assertEqual(self.service()["Tags"], ["t"])
         self.assertFalse([line for line in self.agent.process.lines[begin:] if line and "Synced service" in line], "it was there already")
         self.put("/v1/catalog/deregister", {"Node": NODE, "ServiceID": self.name})
         self.agent.full_sync()
