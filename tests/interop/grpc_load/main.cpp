@@ -16,6 +16,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -25,6 +26,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -197,15 +199,15 @@ private:
       StartCall();
     }
 
+    void OnWriteDone(bool good) override {
+      if (good) pause_after_both();
+    }
+
     void OnReadDone(bool good) override {
       if (!good) return;
       if (bytes_of(reply_) != bytes_of(word_)) chat_.load_.account.error("chat: another answer");
       StartRead(&reply_);
-      AddHold();
-      pause_.Set(std::chrono::system_clock::now() + kBetweenWords, [this](bool) {
-        Clock::now() < begun_ + chat_.lasts_ ? say() : StartWritesDone();
-        RemoveHold();
-      });
+      pause_after_both();
     }
 
     void OnDone(const grpc::Status& status) override {
@@ -218,7 +220,20 @@ private:
   private:
     void say() {
       word_ = message(std::to_string(++said_));
+      awaited_ = 2;
       StartWrite(&word_);
+    }
+
+    // The echo can be here before gRPC has said that the word is written, and only then may the
+    // next one be.
+    void pause_after_both() {
+      if (--awaited_ != 0) return;
+      AddHold();
+      pause_.emplace(); // the one before may still be in its callback
+      pause_->Set(std::chrono::system_clock::now() + kBetweenWords, [this](bool) {
+        Clock::now() < begun_ + chat_.lasts_ ? say() : StartWritesDone();
+        RemoveHold();
+      });
     }
 
     Chat& chat_;
@@ -226,8 +241,9 @@ private:
     grpc::ClientContext context_;
     grpc::ByteBuffer word_;
     grpc::ByteBuffer reply_;
-    grpc::Alarm pause_;
+    std::optional<grpc::Alarm> pause_;
     int said_ = 0;
+    std::atomic<int> awaited_{0}; ///< of the end of a word's write and its echo
   };
 
   Load& load_;
