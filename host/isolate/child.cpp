@@ -6,6 +6,7 @@
 #include <host/isolate/isolated_command.hpp>
 #include <host/isolate/request.hpp>
 #include <host/log/log.hpp>
+#include <host/plugin/child_process.hpp>
 #include <host/plugin/descriptor.hpp>
 #include <host/plugin/library.hpp>
 #include <host/serve/loop_service.hpp>
@@ -311,6 +312,7 @@ void run_isolated() {
     std::fputs("no request of a server: this command is not for people\n", stderr);
     leave(EXIT_FAILURE);
   }
+  if (request->plugin.trial) give_way_to_the_server();
   // It is left as it is, with its loops: the end of the process ends all of it.
   auto& process = *new Process{*std::move(request), Channel{FileDescriptor{kIsolatedControl}}};
   process.run();

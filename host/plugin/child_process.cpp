@@ -1,6 +1,7 @@
 #include <host/plugin/child_process.hpp>
 
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 
 #include <array>
@@ -20,6 +21,10 @@ namespace {
 
 /// Above everything that a child is given a number for.
 constexpr int kFirstFree = 10;
+
+/// A third of the share that others have of a busy processor (sched(7)). Not less: a trial has its
+/// time limits on a machine that is overloaded, too.
+constexpr int kNicer = 5;
 
 } // namespace
 
@@ -80,6 +85,10 @@ int ChildProcess::end() {
   process_ = 0;
   ended_ = FileDescriptor{};
   return status;
+}
+
+void give_way_to_the_server() noexcept {
+  ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + kNicer);
 }
 
 ChildPipe ChildPipe::make() {

@@ -45,6 +45,10 @@ private:
   FileDescriptor ended_;
 };
 
+/// In the process of a trial, before it has a second thread: lowers its priority, so that it takes
+/// little from those who are served meanwhile. Where the kernel refuses, all stays as it is.
+void give_way_to_the_server() noexcept;
+
 /// Both ends of a pipe that can be given to a child, the reader non-blocking; not open when there
 /// is no descriptor left.
 struct ChildPipe {

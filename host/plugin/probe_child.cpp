@@ -1,3 +1,4 @@
+#include <host/plugin/child_process.hpp>
 #include <host/plugin/descriptor.hpp>
 #include <host/plugin/library.hpp>
 #include <host/plugin/manifest.hpp>
@@ -71,6 +72,7 @@ void run_probe() {
   const rlimit none{0, 0};
   ::setrlimit(RLIMIT_CORE, &none);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  give_way_to_the_server();
 
   // A path is bytes; it comes back as what it was.
   const auto request = json::parse(read_all(STDIN_FILENO), {}, {.allow_invalid_utf8 = true});

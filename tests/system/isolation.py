@@ -109,6 +109,10 @@ class Serving(unittest.TestCase):
             self.assertEqual((closed["finished"], closed["hung_up"]), (2, 2), closed)
             self.assertEqual((plugin(server)["connections"], plugin(server)["errors"]), (0, 0))
 
+    def test_with_the_priority_of_the_server(self):
+        with Server(plugins=ECHO) as server:
+            self.assertEqual(os.getpriority(os.PRIO_PROCESS, process_of(server)), os.getpriority(os.PRIO_PROCESS, server.pid))
+
     def test_both_modes_under_tls(self):
         with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
             authority = Authority(pathlib.Path(scratch) / "ca")

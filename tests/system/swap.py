@@ -146,6 +146,12 @@ class BadVersions(Swap):
                 self.assertEqual(self.plugin(self.server, "swapped")["generation"], generation)
                 self.assertRegex(self.why(), r"last swap +failed: plugin swapped: " + (".*" + sentence).replace("$", ""))
 
+    def test_are_tried_at_a_lower_priority_than_the_servers(self):
+        nicer = min(os.getpriority(os.PRIO_PROCESS, self.server.pid) + 5, 19)
+        for name in ("nice_in_probe", "nice_in_init"):
+            with self.subTest(version=name):
+                self.assertRegex(self.refused(self.server, "swapped", version(f"swapped_{name}")), rf": nice {nicer}$")
+
     def test_are_taken_back_when_they_turn_bad(self):
         before = self.plugin(self.server, "swapped")["generation"]
         lines = self.swap(self.server, "swapped", version("swapped_turns_bad"))

@@ -2,6 +2,8 @@
  * name of the fault, and is closed. The fault is a macro. */
 #include <switchyard/plugin.h>
 
+#include <sys/resource.h>
+
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -30,10 +32,20 @@ static sy_status failure(sy_error* error, const char* text) {
   return SY_INTERNAL;
 }
 
+#if defined(NICE_IN_PROBE) || defined(NICE_IN_INIT)
+static sy_status tell_nice(sy_error* error) {
+  char text[32];
+  snprintf(text, sizeof text, "nice %d", getpriority(PRIO_PROCESS, 0));
+  return failure(error, text);
+}
+#endif
+
 static sy_status check_config(sy_string config, sy_error* error) {
   (void)config, (void)error;
 #if defined(CRASH_IN_PROBE)
   raise(SIGSEGV);
+#elif defined(NICE_IN_PROBE)
+  return tell_nice(error);
 #endif
   return SY_OK;
 }
@@ -44,6 +56,8 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
   raise(SIGKILL); /* a sanitizer makes an exit of the others */
 #elif defined(FAIL_IN_INIT)
   return failure(error, "the table is locked");
+#elif defined(NICE_IN_INIT)
+  return tell_nice(error);
 #elif defined(HANG_IN_INIT)
   for (;;)
     pause();
