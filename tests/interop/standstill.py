@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""How long the machine itself stands still: how late a process wakes that no other may keep waiting.
+"""How long the machine itself stands still: how late a thread wakes that no other may keep waiting, on each processor.
 
-Whatever a client waits meanwhile, no server could have saved it. Gives its account as the clients of swap_clients.py do
-(grpc_load/main.cpp), a nap for a call. Without the right to real-time priority (sched(7)) it counts nothing.
+A hypervisor also stops one alone, and with it whoever runs there: no server could have saved that time. Gives its account as the
+clients of swap_clients.py do (grpc_load/main.cpp), a nap for a call. Without the right to real-time priority (sched(7)) it counts nothing.
 """
 
 import collections
+import concurrent.futures
 import json
 import os
 import select
@@ -23,8 +24,9 @@ def goes_first():
     return True
 
 
-def overslept():
+def overslept(processor):
     """Naps until standard input has a line or has ended: how many of them were late by how many tenths of a millisecond."""
+    os.sched_setaffinity(0, {processor})  # of this thread
     naps = collections.Counter()
     woken = time.monotonic()
     while not select.select([sys.stdin], [], [], NAP)[0]:
@@ -34,9 +36,10 @@ def overslept():
 
 
 def main():
-    watches = goes_first()
+    watched = os.sched_getaffinity(0) if goes_first() else ()
     while True:
-        naps = overslept() if watches else {}
+        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as threads:
+            naps = sum(threads.map(overslept, watched), collections.Counter())
         asked = sys.stdin.readline()
         print(json.dumps({"errors": [], "took": naps}), flush=True)
         if not asked:

@@ -177,7 +177,7 @@ class SwapUnderForeignClients(unittest.TestCase):
                 descriptors.append(self.footprint()[2])
         threads_after, memory_after, _ = self.footprint()
 
-        print(f"the machine stood still: {standstills(self.machine.end())}; at rest {standstills(machine_at_rest)}")
+        print(f"a processor stood still: {standstills(self.machine.end())}; at rest {standstills(machine_at_rest)}")
         for name, client in self.clients.items():
             account = client.end()
             rest, swapped = Latencies(quiet[name]), Latencies(account)
