@@ -176,6 +176,9 @@ class SwapUnderForeignClients(unittest.TestCase):
             if number >= SETTLED and number % 10 == 0:
                 descriptors.append(self.footprint()[2])
         threads_after, memory_after, _ = self.footprint()
+        # A connection that a client is about to leave counts for a moment; what has leaked stays.
+        usual = statistics.median(descriptors[:3])
+        self.assertTrue(settles(lambda: self.server.descriptors() <= usual), f"descriptors: {descriptors}")
 
         print(f"a processor stood still: {standstills(self.machine.end())}; at rest {standstills(machine_at_rest)}")
         for name, client in self.clients.items():
@@ -194,7 +197,6 @@ class SwapUnderForeignClients(unittest.TestCase):
         self.assertEqual(threads_after, threads)
         # Over 40 swaps a MiB of buffers that are full or not is 25 KiB a swap.
         self.assertLessEqual(grown, 64 if SOAK else 128, "KiB a swap")
-        self.assertLessEqual(max(descriptors[-3:]), max(descriptors[:3]), "descriptors")
 
 
 if __name__ == "__main__":
