@@ -40,11 +40,11 @@ std::string in_place(const SwapRecord& record) {
   return record.quarantined || !record.now.configured ? in_use(record).copy : std::string{};
 }
 
-/// Whether the file that plugins.toml names has these bytes: an upgrade may have exchanged it since
-/// a generation was loaded from there.
-bool is_own(const HostConfig& host, PluginConfig plugin, const std::string& sha256) {
+/// Of the file that plugins.toml names, as it is now: an upgrade may have exchanged it since a
+/// generation was loaded from there. Empty when it cannot be read.
+std::string configured_sha256(const HostConfig& host, PluginConfig plugin) {
   plugin.swapped.clear();
-  return sha256_of(source_of(host, plugin)) == sha256;
+  return sha256_of(source_of(host, plugin)).value_or("");
 }
 
 /// Why `record` is not to be used with what `plugin` says; empty: it is.
@@ -135,14 +135,14 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
 }
 
 boost::system::result<KeptVersion, KeepFault>
-SwapRecords::keep(const Generations& plugin, const Instance& generation, const HostConfig& host) {
+SwapRecords::keep(const Instance& generation, std::string_view configured) {
   const auto directory = data_dir_ + "/kept";
   KeptVersion version{
-      .copy = directory + '/' + plugin.name() + '-' + generation.sha256().substr(0, 16) + ".so",
+      .copy = directory + '/' + generation.name() + '-' + generation.sha256().substr(0, 16) + ".so",
       .sha256 = generation.sha256(),
       .version = generation.manifest()->version,
       .source = source_of(generation),
-      .configured = is_own(host, plugin.config(), generation.sha256())};
+      .configured = generation.sha256() == configured};
   const auto failed = [&](int error) {
     return KeepFault{version.copy + " cannot be made: " + std::generic_category().message(error)};
   };
@@ -160,11 +160,12 @@ boost::system::result<void, KeepFault>
 SwapRecords::flipped(const Generations& plugin, const Instance& before, const HostConfig& host) {
   const auto& serving = plugin.serving();
   if (before.sha256() == serving.sha256()) return {};
-  auto trial = keep(plugin, serving, host);
+  const auto configured = configured_sha256(host, plugin.config());
+  auto trial = keep(serving, configured);
   if (!trial) return trial.error();
   auto known = records_.find(plugin.name());
   if (known == records_.end() || in_use(known->second).sha256 != before.sha256()) {
-    auto now = keep(plugin, before, host);
+    auto now = keep(before, configured);
     if (!now) return now.error();
     known =
         records_.insert_or_assign(plugin.name(), SwapRecord{.now = *std::move(now), .before = {}})
@@ -172,7 +173,7 @@ SwapRecords::flipped(const Generations& plugin, const Instance& before, const Ho
   }
   // An upgrade may have exchanged the file since that was committed.
   auto& now = known->second.now;
-  now.configured = now.configured && is_own(host, plugin.config(), now.sha256);
+  now.configured = now.configured && now.sha256 == configured;
   known->second.on_trial = *std::move(trial);
   if (const auto problem = save()) return KeepFault{*problem};
   return {};
@@ -192,15 +193,16 @@ std::string SwapRecords::taken_back(std::string_view plugin) {
 boost::system::result<std::string, KeepFault>
 SwapRecords::committed(const Generations& plugin, const Instance* before, const HostConfig& host) {
   const auto& serving = plugin.serving();
+  const auto configured = configured_sha256(host, plugin.config());
   if (before != nullptr && before->sha256() == serving.sha256()) {
-    if (is_own(host, plugin.config(), serving.sha256())) named(plugin.name());
+    if (serving.sha256() == configured) named(plugin.name());
     return {kPath, plugin_in_place(plugin.name())};
   }
-  auto now = keep(plugin, serving, host);
+  auto now = keep(serving, configured);
   if (!now) return now.error();
   SwapRecord record{.now = *std::move(now), .before = std::nullopt};
   if (before != nullptr) {
-    auto kept = keep(plugin, *before, host);
+    auto kept = keep(*before, configured);
     if (!kept) return kept.error();
     record.before = *std::move(kept);
   }

@@ -76,8 +76,9 @@ public:
 private:
   explicit SwapRecords(std::string data_dir) : data_dir_{std::move(data_dir)} {}
 
+  /// `configured`: the sha256 of the file that plugins.toml names.
   boost::system::result<KeptVersion, KeepFault>
-  keep(const Generations& plugin, const Instance& generation, const HostConfig& host);
+  keep(const Instance& generation, std::string_view configured);
   [[nodiscard]] std::string plugin_in_place(std::string_view plugin) const;
   [[nodiscard]] std::string source_of(const Instance& generation) const;
   std::optional<std::string> save();
