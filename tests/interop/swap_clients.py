@@ -120,10 +120,12 @@ class SwapUnderForeignClients(unittest.TestCase):
             "grpc-js": ("node", HERE / "load.js", PROTO, grpc, IN_FLIGHT, STREAM_MS),
             "gRPC C++": (os.environ["INTEROP_GRPC_LOAD"], grpc, IN_FLIGHT, STREAM_MS),
         }
-        environment = {**os.environ, "NODE_PATH": str(PACKAGES / "node_modules")}
+        # So that the clients wait less for each other (DECISIONS.md): Go runs on one processor at a time, and grpc-js, which
+        # makes all its calls in one thread, has a session and with it a share of the processors to itself (sched(7), autogroup).
+        environment = {**os.environ, "NODE_PATH": str(PACKAGES / "node_modules"), "GOMAXPROCS": "1"}
         self.clients = {}
         for name, words in clients.items():
-            self.clients[name] = Client(*words, env=environment)
+            self.clients[name] = Client(*words, env=environment, start_new_session=name == "grpc-js")
             self.addCleanup(self.clients[name].kill)
         self.machine = Client(sys.executable, "-B", pathlib.Path(__file__).with_name("standstill.py"))
         self.addCleanup(self.machine.kill)
