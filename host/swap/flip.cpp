@@ -1,6 +1,7 @@
 #include <host/plugin/plugin_set.hpp>
 #include <host/services/services.hpp>
 #include <host/swap/flip.hpp>
+#include <host/swap/real_time.hpp>
 #include <host/swap/swap_records.hpp>
 #include <host/swap/users.hpp>
 
@@ -54,6 +55,19 @@ void put_in_place(const SwapSurroundings& around, Generations& plugin, const std
   if (said != around.config.plugins.end()) said->swapped = path;
 }
 
+/// Leases and registrations, then new connections. In between the plugin is half swapped and locks
+/// are held that loops take too: on busy processors it must not wait there for its next turn.
+OrRefusal<std::chrono::microseconds>
+switch_over(const SwapSurroundings& around, Generations& plugin) {
+  using std::chrono::steady_clock;
+  const RealTime unpreempted;
+  const auto begun = steady_clock::now();
+  if (auto changed = change_hands(around, plugin); !changed) return changed.error();
+  around.plugins.reroute();
+  around.switch_routes();
+  return std::chrono::duration_cast<std::chrono::microseconds>(steady_clock::now() - begun);
+}
+
 } // namespace
 
 std::optional<std::string> reroute(const SwapSurroundings& around) {
@@ -95,17 +109,14 @@ void change_hands_back(Generations& plugin) {
 }
 
 OrRefusal<std::chrono::microseconds> flip(const SwapSurroundings& around, Generations& plugin) {
-  const auto begun = std::chrono::steady_clock::now();
   const auto replaces = plugin.serving().state() == PluginState::Serving;
-  if (auto changed = change_hands(around, plugin); !changed) return changed.error();
-  around.plugins.reroute();
-  around.switch_routes();
-  const auto took = std::chrono::steady_clock::now() - begun;
+  const auto took = switch_over(around, plugin);
+  if (!took) return took;
 
   auto& fresh = plugin.serving();
   fresh.announce();
   const auto stuck = around.follow_plugins();
-  if (!stuck || !replaces) return std::chrono::duration_cast<std::chrono::microseconds>(took);
+  if (!stuck || !replaces) return took;
 
   change_hands_back(plugin);
   static_cast<void>(reroute(around)); // the stuck loop finds the old routes when it goes on

@@ -6,6 +6,7 @@ switchyard_test(host_swap_test
   USES switchyard::host_swap switchyard::host_control)
 add_dependencies(host_swap_test plugin_fixtures)
 switchyard_test(host_swap_trial_test SOURCES trial_test.cpp USES switchyard::host_swap)
+switchyard_test(host_swap_real_time_test SOURCES real_time_test.cpp USES switchyard::host_swap)
 switchyard_test(host_swap_records_test SOURCES swap_records_test.cpp USES switchyard::host_swap)
 switchyard_fuzz(host_swap_records SOURCES swap_records_fuzz.cpp USES switchyard::host_swap_rules
   CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
