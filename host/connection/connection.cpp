@@ -325,6 +325,18 @@ void Connection::expire() {
 }
 
 void Connection::close(CloseReason reason) {
+  if (!severed_) end(reason);
+  intrusive_ptr_release(this);
+}
+
+void Connection::sever() {
+  end(CloseReason::Internal);
+  severed_ = true;
+  protocol_ = {}; // so that it has no heir
+  if (tls_ != nullptr) tls_->forget_socket();
+}
+
+void Connection::end(CloseReason reason) {
   BOOST_ASSERT(!closed_);
   closed_ = true;
   if (tls_ != nullptr) tls_->say_goodbye();
@@ -336,7 +348,6 @@ void Connection::close(CloseReason reason) {
   if (reason == CloseReason::Internal && place_) count_error(*place_, id_);
   place_.reset();
   owner_.ended(id_, reason);
-  intrusive_ptr_release(this);
 }
 
 Connection::Holdings Connection::go_elsewhere() {

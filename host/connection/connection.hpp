@@ -85,6 +85,11 @@ public:
   /// Ends the connection, counts it under `reason` and gives up the owner's reference.
   void close(CloseReason reason);
 
+  /// Ends it, as "internal", behind the back of a plugin that is not to be called any more but may
+  /// still use it: nothing completes from now on, and the socket is broken. Only the memory is
+  /// left, until that plugin says close().
+  void sever();
+
   /// Completes, with SY_OK and 0, when the socket takes bytes: the write-side twin of
   /// wait_readable.
   sy_status wait_writable(Done done, void* context);
@@ -171,6 +176,7 @@ private:
 
   Connection(ConnectionOwner& owner, ConnectionLimit::Slot slot, std::uint64_t id);
 
+  void end(CloseReason reason);
   void emptied();
   void end_polling();
   void wait_to_read();
@@ -186,6 +192,7 @@ private:
   Descriptor descriptor_;
   std::uint32_t references_ = 1; // the plugin's or the serving coroutine's; close() gives it up
   bool closed_ = false;
+  bool severed_ = false;
   bool expired_ = false;
   bool read_cancelled_ = false;
   bool tls_read_wants_write_ = false;

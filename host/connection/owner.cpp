@@ -9,9 +9,17 @@ void ConnectionOwner::close_all(CloseReason reason) {
 }
 
 void ConnectionOwner::close_those_of(const InstanceServices& plugin) {
+  end_those_of(plugin, [](Connection& connection) { connection.close(CloseReason::Internal); });
+}
+
+void ConnectionOwner::sever_those_of(const InstanceServices& plugin) {
+  end_those_of(plugin, [](Connection& connection) { connection.sever(); });
+}
+
+void ConnectionOwner::end_those_of(const InstanceServices& plugin, void (*end)(Connection&)) {
   for (auto next = live_.begin(); next != live_.end();) {
     auto& connection = *next++;
-    if (connection.is_of(plugin)) connection.close(CloseReason::Internal);
+    if (connection.is_of(plugin)) end(connection);
   }
   hangups_.shutdown_those_of(plugin);
 }

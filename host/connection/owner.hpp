@@ -77,7 +77,12 @@ public:
   /// Cuts every connection of `plugin`, which does not look at them any more.
   void close_those_of(const InstanceServices& plugin);
 
+  /// The same for one that may: Connection::sever().
+  void sever_those_of(const InstanceServices& plugin);
+
 private:
+  void end_those_of(const InstanceServices& plugin, void (*end)(Connection&));
+
   Loop& loop_;
   ConnectionCounters counters_;
   Connection::Live live_;

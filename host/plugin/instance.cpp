@@ -236,6 +236,16 @@ struct Instance::State {
                    : " connections open, which were closed"));
   }
 
+  /// Or its clients would wait for answers that it cannot give any more.
+  void sever_connections() {
+    const auto open = services->connections.load();
+    if (open == 0) return;
+    services->sever_connections();
+    force(
+        "was given up with " + std::to_string(open) +
+        (open == 1 ? " connection, which was closed" : " connections, which were closed"));
+  }
+
   void force(const std::string& what) {
     log(SY_LOG_WARN, "generation " + std::to_string(generation) + ' ' + what);
     forced += (forced.empty() ? "" : ", ") + what;
@@ -287,6 +297,7 @@ struct Instance::State {
     if (services) {
       services->draining = true;
       services->phase = ServicePhase::Stopped;
+      if (code->isolated() == nullptr) sever_connections(); // a process of its own serves on
       interfaces->cut_off();
     }
     if (code) code->stay();

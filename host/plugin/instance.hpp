@@ -156,7 +156,8 @@ public:
   /// Marks it refused for a reason that lies outside of it, and ends what has begun.
   void fail(Refusal refusal);
 
-  /// Leaves its code in memory for good, and whatever that holds; nobody calls it any more.
+  /// Leaves its code in memory for good, and whatever that holds; nobody calls it any more. Its
+  /// connections in this process are closed.
   void give_up(const std::string& reason);
 
   /// Canary, Serving or Warm → Draining. From now on connection_opened() of its services says no.

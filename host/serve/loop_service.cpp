@@ -128,11 +128,12 @@ LoopStages* current_loop(const sy_host* host) noexcept {
 
 namespace {
 
-void close_connections(InstanceServices& owner) {
+template <void (ConnectionOwner::*End)(const InstanceServices&)>
+void end_connections(InstanceServices& owner) {
   for (const auto& loop : loops_of(&owner.host)) {
     owner.posts.fetch_add(1); // so that it is there when this runs
     boost::asio::post(loop->loop.executor(), [&owner, &connections = loop->connections] {
-      connections.close_those_of(owner);
+      (connections.*End)(owner);
       owner.ended(owner.posts);
     });
   }
@@ -157,7 +158,8 @@ LoopServices loop_services(const sy_loops& service, Loops& loops) noexcept {
       &kDialService,
       &loops,
       &cancel_dials,
-      &close_connections,
+      &end_connections<&ConnectionOwner::close_those_of>,
+      &end_connections<&ConnectionOwner::sever_those_of>,
       &begin_turns,
       &kSuccessionService};
 }

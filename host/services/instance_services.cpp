@@ -109,6 +109,10 @@ void InstanceServices::close_connections() noexcept {
   if (loops.close_connections != nullptr) loops.close_connections(*this);
 }
 
+void InstanceServices::sever_connections() noexcept {
+  if (loops.sever_connections != nullptr) loops.sever_connections(*this);
+}
+
 bool InstanceServices::dials_ended(std::chrono::steady_clock::time_point deadline) {
   std::unique_lock lock{shared.ends.mutex};
   return shared.ends.wait_until(lock, deadline, [&] { return dials == 0; });

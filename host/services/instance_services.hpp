@@ -80,6 +80,10 @@ struct InstanceServices {
   /// Begins to close the connections that it has left open, once it has stopped. Any thread.
   void close_connections() noexcept;
 
+  /// Begins to end the connections of one that is given up, once `draining` is set. It hears
+  /// nothing of that, and may go on using them in vain. Any thread.
+  void sever_connections() noexcept;
+
   /// SY_OK when the instance may open `id` or register with it; SY_NOT_FOUND when its manifest does
   /// not require it, SY_CANCELLED once it has stopped. Any thread.
   [[nodiscard]] sy_status may_use(std::string_view id, sy_error* error) const noexcept;

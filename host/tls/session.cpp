@@ -106,6 +106,10 @@ void TlsSession::say_goodbye() noexcept {
   ERR_clear_error();
 }
 
+void TlsSession::forget_socket() noexcept {
+  BIO_set_fd(SSL_get_rbio(ssl_.get()), -1, BIO_NOCLOSE); // one BIO reads and writes
+}
+
 std::string_view TlsSession::alpn() const noexcept {
   const unsigned char* name = nullptr;
   unsigned size = 0;

@@ -47,6 +47,9 @@ public:
   /// Says close_notify once, as far as the socket takes it.
   void say_goodbye() noexcept;
 
+  /// Its socket was closed and the number may be another's soon: what needs one fails from now on.
+  void forget_socket() noexcept;
+
   /// Negotiated with the handshake; empty when there is none.
   [[nodiscard]] std::string_view alpn() const noexcept;
   [[nodiscard]] std::string_view server_name() const noexcept;

@@ -188,6 +188,36 @@ class BadVersions(Swap):
         self.assertIn("nothing.so does not exist: install it, or correct library at the command line", said)
 
 
+class GivenUp(Swap):
+    """A version that deadlocks with its second client: health() hangs, and so would a loop that told it anything."""
+
+    def greeted(self, server, word):
+        connection = self.enterContext(wire.dial(server.address))
+        wire.send(connection, bytes([SWAPPED]))
+        self.assertEqual(wire.read_exactly(connection, len(word)), word)
+        return connection
+
+    def test_keeps_no_client_and_no_loop(self):
+        said = {"none": "generation 2 was given up with 2 connections, which were closed", "process": r"process ended .* connections=2"}
+        for isolation, sentence in said.items():
+            with self.subTest(isolation=isolation), Server(
+                host={"loops": 1},
+                swap={"window": "60s", "health_interval": "20ms"},
+                limits={"control_timeout": "2s", "connections_per_client": 2},
+                plugins={"swapped": {"library": version("swapped_good"), "isolation": isolation}},
+            ) as server:
+                self.swap(server, "swapped", version("swapped_deadlocks"))
+                for client in [self.greeted(server, b"deadlocks\n") for _ in range(2)]:
+                    self.assertEqual(wire.read_to_end(client), b"")
+                    client.close()
+                self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
+                self.assertTrue(settles(lambda: self.plugin(server, "swapped")["generation"] == 1))
+                self.greeted(server, b"good\n")
+                why = command("plugin", "why", "swapped", "--socket", server.socket)
+                self.assertRegex(why, r"rolled back: .*generation 2 .*health\(\) did not return within 2 s")
+                server.wait_for_line(sentence)
+
+
 class Windows(Swap):
     def test_a_file_that_is_none_leaves_it_open(self):
         with Server(swap={"window": "60s"}, plugins={"swapped": {"library": version("swapped_good")}}) as server:

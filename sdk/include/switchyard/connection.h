@@ -20,9 +20,9 @@ typedef uint32_t sy_close_reason;
 #define SY_CLOSE_DRAINED 5u        /* this side is going away */
 #define SY_CLOSE_INTERNAL 6u       /* a fault on this side */
 
-/* Called exactly once for each operation that returned SY_OK, unless close() comes first; never
- * from inside that call. Everything may be called from it, close() too. `transferred` is in bytes.
- * [loop] of the connection */
+/* Called exactly once for each operation that returned SY_OK, unless close() comes first or the
+ * plugin is retained (ABI.md, "Leaving"); never from inside that call. Everything may be called
+ * from it, close() too. `transferred` is in bytes. [loop] of the connection */
 typedef void (*sy_io_done)(void* context, sy_status status, size_t transferred);
 
 /* What the host knows of a connection. Strings are valid until the connection is closed and empty

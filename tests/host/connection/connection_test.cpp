@@ -325,6 +325,28 @@ TEST_F(ConnectionTest, EndsByAReasonWhenNobodyTakesTheDescriptor) {
   EXPECT_EQ(fixture.owner().counters().open(), 0U);
 }
 
+TEST_F(ConnectionTest, IsSeveredWithoutAWordToWhoeverHasIt) {
+  const auto never = [](void*, sy_status, std::size_t) { ADD_FAILURE() << "it has completed"; };
+  const sy_bytes slice{"x", 1};
+  run([&] {
+    EXPECT_EQ(connection->wait_readable(never, nullptr), SY_OK);
+    EXPECT_EQ(connection->write(&slice, 1, never, nullptr), SY_OK);
+    connection->sever();
+  });
+  char byte = 0;
+  EXPECT_EQ(::read(peer, &byte, 1), 0);
+  run([&] {
+    std::size_t transferred = 0;
+    EXPECT_EQ(connection->try_read(&byte, 1, transferred), SY_CLOSED);
+    connection->cancel();
+  });
+  EXPECT_EQ(fixture.owner().counters().open(), 0U);
+
+  run([&] { connection->close(CloseReason::Finished); });
+  EXPECT_EQ(fixture.closed(CloseReason::Internal), 1U);
+  EXPECT_EQ(fixture.closed(CloseReason::Finished), 0U);
+}
+
 TEST_F(ConnectionTest, StaysWhenDetachedInTheMiddleOfARead) {
   Ended ended;
   sy_descriptor descriptor{};

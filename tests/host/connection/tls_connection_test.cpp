@@ -86,6 +86,29 @@ TEST_F(TlsConnectionTest, CarriesMoreThanTheSocketHolds) {
   EXPECT_EQ(reader.got, text);
 }
 
+TEST_F(TlsConnectionTest, LeavesTheNextOwnerOfItsSocketsNumberAloneOnceItIsSevered) {
+  SocketPair others;
+  fixture.run([&] {
+    const int number = server->socket();
+    server->sever();
+    const int next = others.take(0);
+    const int peer = others.take(1);
+    ASSERT_EQ(::dup2(next, number), number);
+    ASSERT_EQ(::write(peer, "x", 1), 1);
+
+    char byte = 0;
+    std::size_t transferred = 0;
+    EXPECT_EQ(server->try_read(&byte, 1, transferred), SY_CLOSED);
+    const sy_bytes slice{"y", 1};
+    EXPECT_EQ(server->try_write(&slice, 1, transferred), SY_CLOSED);
+    server->close(CloseReason::Finished);
+    EXPECT_EQ(::read(number, &byte, 1), 1);
+    EXPECT_EQ(::read(peer, &byte, 1), -1);
+    for (const int descriptor : {number, next, peer})
+      ::close(descriptor);
+  });
+}
+
 TEST_F(TlsConnectionTest, GoesOnWithARefusedWrite) {
   const std::string text(1'000'000, 'x');
   std::size_t total = 0;

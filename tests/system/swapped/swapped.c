@@ -17,10 +17,10 @@
 
 struct sy_instance {
   atomic_uint checks; /* of its health */
+  atomic_uint open;
 #if defined(LINGER_ON_LOOP)
   atomic_uintptr_t told; /* of its drain, once there is one */
   void* context;
-  atomic_uint open;
 #endif
 };
 
@@ -98,6 +98,19 @@ static void gone(void* connection, sy_status status, size_t transferred) {
 }
 #endif
 
+#if defined(DEADLOCKS)
+/* Once it has had a second connection, whoever comes for its lock stays. */
+static void take_the_lock(void) {
+  while (atomic_load(&only.open) >= 2)
+    pause();
+}
+
+static void readable(void* connection, sy_status status, size_t transferred) {
+  (void)connection, (void)status, (void)transferred;
+  take_the_lock();
+}
+#endif
+
 static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* connection) {
   const sy_bytes says = {SAYS, sizeof SAYS - 1};
   size_t written = 0;
@@ -116,6 +129,11 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   atomic_fetch_add(&only.open, 1);
   return connection->api->wait_readable(connection, gone, connection);
 #endif
+#if defined(DEADLOCKS)
+  (void)connection->api->try_write(connection, &says, 1, &written);
+  atomic_fetch_add(&only.open, 1);
+  return connection->api->wait_readable(connection, readable, connection);
+#endif
 #if !defined(NO_ANSWER) && !defined(CLOSE_AT_ONCE)
   (void)connection->api->try_write(connection, &says, 1, &written);
 #endif
@@ -128,7 +146,9 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 
 /* UNWELL_AFTER: how many times it says that it is well. */
 static sy_status health(sy_instance* instance, sy_error* error) {
-#if defined(UNWELL_AFTER)
+#if defined(DEADLOCKS)
+  take_the_lock();
+#elif defined(UNWELL_AFTER)
   if (atomic_fetch_add(&instance->checks, 1) >= UNWELL_AFTER) {
     return failure(error, "the table is full");
   }
