@@ -1,5 +1,6 @@
 // Real plugins, swapped; what a loop would do is left out.
 #include <host/plugin/plugin_set.hpp>
+#include <host/swap/real_time.hpp>
 #include <host/swap/swap_records.hpp>
 #include <host/swap/swaps.hpp>
 
@@ -9,6 +10,8 @@
 #include <gtest/gtest.h>
 #include <tests/host/broken_plugins/yard.hpp>
 #include <tests/host/swap/run_until.hpp>
+
+#include <sched.h>
 
 namespace switchyard::host {
 namespace {
@@ -21,6 +24,10 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
+
+int policy() {
+  return ::sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
+}
 
 class Swapping : public testing::Test {
 protected:
@@ -35,9 +42,13 @@ protected:
         *set,
         yard.services,
         records,
-        [this] { switched = set->dispatch(); },
+        [this] {
+          switched = set->dispatch();
+          switched_under = policy();
+        },
         [this] {
           waited_unswitched += switched != set->dispatch();
+          waited_under = policy();
           ++follows;
           return stuck;
         }});
@@ -92,6 +103,8 @@ protected:
   std::shared_ptr<const Dispatch> switched;
   int follows = 0;
   int waited_unswitched = 0; ///< for the loops, while they had to go by the routes of before
+  int switched_under = -1;   ///< which policy(); as the next one
+  int waited_under = -1;
   std::optional<std::string> stuck;
 };
 
@@ -112,6 +125,16 @@ TEST_F(Swapping, PutsOneGenerationInThePlaceOfAnotherAndUnloadsIt) {
   EXPECT_FALSE(std::filesystem::exists(old)) << "it is unmapped";
   EXPECT_THAT(outcome("tag_64"), HasSubstr("\"result\":\"committed\""));
   EXPECT_EQ(plugin("one").serving().generation(), 1U);
+}
+
+// Without the right to real time both are the same policy.
+TEST_F(Swapping, FlipsInRealTimeAndWaitsForTheLoopsAsBefore) {
+  const auto before = policy();
+  start({"one"});
+  EXPECT_EQ(answer(swaps->swap("one", "")), "");
+  EXPECT_EQ(waited_under, before);
+  const RealTime raised;
+  EXPECT_EQ(switched_under, policy());
 }
 
 TEST_F(Swapping, NeverGivesANumberTwice) {
