@@ -9,6 +9,7 @@
 #include <csignal>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <spawn.h>
 #include <unistd.h>
 
@@ -88,6 +89,11 @@ int ChildProcess::end() {
 }
 
 void give_way_to_the_server() noexcept {
+  // A nice value means nothing under these, and a trial that spins would keep its processor.
+  if (const auto policy = ::sched_getscheduler(0); policy == SCHED_FIFO || policy == SCHED_RR) {
+    const sched_param none{};
+    ::sched_setscheduler(0, SCHED_OTHER, &none);
+  }
   ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + kNicer);
 }
 

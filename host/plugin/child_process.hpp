@@ -46,7 +46,8 @@ private:
 };
 
 /// In the process of a trial, before it has a second thread: lowers its priority, so that it takes
-/// little from those who are served meanwhile. Where the kernel refuses, all stays as it is.
+/// little from those who are served meanwhile; a real-time policy of the server it gives up. Where
+/// the kernel refuses, all stays as it is.
 void give_way_to_the_server() noexcept;
 
 /// Both ends of a pipe that can be given to a child, the reader non-blocking; not open when there

@@ -3,11 +3,13 @@
 
 import collections
 import contextlib
+import itertools
 import json
 import os
 import pathlib
 import re
 import shutil
+import subprocess
 import tempfile
 import threading
 import unittest
@@ -148,9 +150,13 @@ class BadVersions(Swap):
 
     def test_are_tried_at_a_lower_priority_than_the_servers(self):
         nicer = min(os.getpriority(os.PRIO_PROCESS, self.server.pid) + 5, 19)
-        for name in ("nice_in_probe", "nice_in_init"):
-            with self.subTest(version=name):
-                self.assertRegex(self.refused(self.server, "swapped", version(f"swapped_{name}")), rf": nice {nicer}$")
+        servers = {"ordinary": self.server}
+        real_time = ("chrt", "--fifo", "1")
+        if subprocess.run([*real_time, "true"], capture_output=True).returncode == 0:  # it takes a right
+            servers["real time"] = self.enterContext(Server(under=real_time, plugins={"swapped": {"library": version("swapped_good")}}))
+        for (policy, server), name in itertools.product(servers.items(), ("nice_in_probe", "nice_in_init")):
+            with self.subTest(server=policy, version=name):
+                self.assertRegex(self.refused(server, "swapped", version(f"swapped_{name}")), rf": nice {nicer}$")
 
     def test_are_taken_back_when_they_turn_bad(self):
         before = self.plugin(self.server, "swapped")["generation"]

@@ -4,6 +4,7 @@
 
 #include <sys/resource.h>
 
+#include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -35,6 +36,8 @@ static sy_status failure(sy_error* error, const char* text) {
 #if defined(NICE_IN_PROBE) || defined(NICE_IN_INIT)
 static sy_status tell_nice(sy_error* error) {
   char text[32];
+  const int policy = sched_getscheduler(0);
+  if (policy == SCHED_FIFO || policy == SCHED_RR) return failure(error, "real time");
   snprintf(text, sizeof text, "nice %d", getpriority(PRIO_PROCESS, 0));
   return failure(error, text);
 }
