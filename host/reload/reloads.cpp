@@ -130,8 +130,7 @@ private:
   Fault change_hands();
   OrRefusal<void> prove(Instance& generation, Clock::duration paused = {}) const;
   OrRefusal<void> hand_over(Fresh& fresh);
-  void leave(bool stuck);
-  void leave_to(Generations& plugin, Instance& generation, bool stuck) const;
+  void leave();
   std::string undo(const std::string& why);
   void finish();
 
@@ -370,9 +369,8 @@ Reloads::Reload::Fault Reloads::Reload::flip() {
     std::ranges::find(next_.plugins, plugin, &PluginConfig::name)->swapped.clear();
   config() = next_;
   plugins().follow();
-  const auto stuck = (*follow)();
-  if (stuck) warnings_.push_back(*stuck);
-  leave(stuck.has_value());
+  if (const auto stuck = (*follow)()) warnings_.push_back(*stuck);
+  leave();
   return std::nullopt;
 }
 
@@ -398,13 +396,14 @@ OrRefusal<void> Reloads::Reload::hand_over(Fresh& fresh) {
   return done;
 }
 
-/// Sees those out that nobody leads to any more.
-void Reloads::Reload::leave(bool stuck) {
+/// Sees those out that nobody leads to any more. A loop that is stuck may: then they are retained
+/// at the end of their drain, for none is stopped before every loop has had a turn.
+void Reloads::Reload::leave() {
   const auto& around = reloads_.around.plugins;
   for (const auto* fresh : changed_) {
     auto& plugin = *fresh->plugin;
     commit(around, plugin, plugin.warm());
-    if (plugin.warm() != nullptr) leave_to(plugin, plugin.retire(), stuck);
+    if (plugin.warm() != nullptr) reloads_.depart(plugin, plugin.retire());
   }
   for (const auto& plugin : named_)
     around.records.named(plugin);
@@ -417,17 +416,9 @@ void Reloads::Reload::leave(bool stuck) {
     if (std::ranges::find(plugins_.removed, plugin->name()) == plugins_.removed.end()) continue;
     reloads_.around.swaps.forget(*plugin);
     if (plugin->serving().state() == PluginState::Serving)
-      leave_to(*plugin, plugin->serving(), stuck);
+      reloads_.depart(*plugin, plugin->serving());
   }
   around.plugins.sweep();
-}
-
-void Reloads::Reload::leave_to(Generations& plugin, Instance& generation, bool stuck) const {
-  if (stuck) {
-    generation.give_up("a loop that is stuck may still lead to it");
-  } else {
-    reloads_.depart(plugin, generation);
-  }
 }
 
 /// Those that have changed hands have them again, and what is new goes: consumers before providers.

@@ -209,18 +209,18 @@ class GivenUp(Swap):
             with self.subTest(isolation=isolation), Server(
                 host={"loops": 1},
                 swap={"window": "60s", "health_interval": "20ms"},
-                limits={"control_timeout": "2s", "connections_per_client": 2},
+                limits={"control_timeout": "4s" if SANITIZED else "2s", "connections_per_client": 2},
                 plugins={"swapped": {"library": version("swapped_good"), "isolation": isolation}},
             ) as server:
                 self.swap(server, "swapped", version("swapped_deadlocks"))
-                for client in [self.greeted(server, b"deadlocks\n") for _ in range(2)]:
+                for client in [self.greeted(server, b"\0") for _ in range(2)]:
                     self.assertEqual(wire.read_to_end(client), b"")
                     client.close()
                 self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
                 self.assertTrue(settles(lambda: self.plugin(server, "swapped")["generation"] == 1))
                 self.greeted(server, b"good\n")
                 why = command("plugin", "why", "swapped", "--socket", server.socket)
-                self.assertRegex(why, r"rolled back: .*generation 2 .*health\(\) did not return within 2 s")
+                self.assertRegex(why, r"rolled back: .*generation 2 .*health\(\) did not return within")
                 server.wait_for_line(sentence)
 
 

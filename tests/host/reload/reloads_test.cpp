@@ -137,13 +137,12 @@ TEST_F(Reloading, LeavesEverythingWhenAnAddressIsTaken) {
   });
 }
 
-TEST_F(Reloading, LeavesInMemoryWhatAStuckLoopMayLeadTo) {
+TEST_F(Reloading, GoesThroughWithAStuckLoopAndSaysSo) {
   start({{"one", "one"}});
   write({{"one", "one", Pin::Yes}});
   stuck = "loop 0 is stuck";
   EXPECT_EQ(reload(), "");
   EXPECT_EQ(generation("one"), 2U);
-  EXPECT_EQ(plugin("one").retained(), 1U);
   EXPECT_THAT(said, Contains("reloaded, but loop 0 is stuck"));
 }
 

@@ -108,8 +108,20 @@ static void take_the_lock(void) {
     pause();
 }
 
+/* Says one byte, the number of the connection's loop. */
+static void tell_loop(sy_connection* connection) {
+  sy_connection_info info = {.struct_size = sizeof info};
+  unsigned char loop = 0;
+  const sy_bytes says = {&loop, 1};
+  size_t written = 0;
+  (void)connection->api->describe(connection, &info);
+  loop = (unsigned char)info.loop;
+  (void)connection->api->try_write(connection, &says, 1, &written);
+}
+
 static void readable(void* connection, sy_status status, size_t transferred) {
-  (void)connection, (void)status, (void)transferred;
+  (void)status, (void)transferred;
+  tell_loop(connection);
   take_the_lock();
 }
 #endif
@@ -133,8 +145,8 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   return connection->api->wait_readable(connection, gone, connection);
 #endif
 #if defined(DEADLOCKS)
-  (void)connection->api->try_write(connection, &says, 1, &written);
   atomic_fetch_add(&only.open, 1);
+  tell_loop(connection);
   return connection->api->wait_readable(connection, readable, connection);
 #endif
 #if !defined(NO_ANSWER) && !defined(CLOSE_AT_ONCE)
