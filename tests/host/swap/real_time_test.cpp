@@ -2,16 +2,13 @@
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>
+#include <tests/host/swap/policy.hpp>
 
 #include <sched.h>
 #include <thread>
 
 namespace switchyard::host {
 namespace {
-
-int policy() {
-  return ::sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
-}
 
 /// Policy and nice value belong to a thread, so those of the other tests stay.
 void on_another_thread(const auto& work) {

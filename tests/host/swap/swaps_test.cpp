@@ -9,9 +9,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <tests/host/broken_plugins/yard.hpp>
+#include <tests/host/swap/policy.hpp>
 #include <tests/host/swap/run_until.hpp>
-
-#include <sched.h>
 
 namespace switchyard::host {
 namespace {
@@ -24,10 +23,6 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
-
-int policy() {
-  return ::sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
-}
 
 class Swapping : public testing::Test {
 protected:
