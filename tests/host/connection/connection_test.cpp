@@ -334,7 +334,7 @@ TEST_F(ConnectionTest, IsSeveredWithoutAWordToWhoeverHasIt) {
     connection->sever();
   });
   char byte = 0;
-  EXPECT_EQ(::read(peer, &byte, 1), 0);
+  EXPECT_EQ(::recv(peer, &byte, 1, MSG_DONTWAIT), 0);
   run([&] {
     std::size_t transferred = 0;
     EXPECT_EQ(connection->try_read(&byte, 1, transferred), SY_CLOSED);
