@@ -13,8 +13,8 @@ void count_error(InstanceServices& services, std::uint64_t connection) noexcept 
   services.errors.fetch_add(1, std::memory_order_relaxed);
 }
 
-std::string_view plugin_of(const PluginPlace& place) noexcept {
-  return place ? std::string_view{place->plugin} : std::string_view{};
+const char* plugin_of(const PluginPlace& place) noexcept {
+  return place ? place->plugin.c_str() : "";
 }
 
 PluginPlace take_place(InstanceServices& services) noexcept {

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <string_view>
 
 namespace switchyard::host {
 
@@ -19,7 +18,7 @@ struct GiveBackPlace {
 using PluginPlace = std::unique_ptr<InstanceServices, detail::GiveBackPlace>;
 
 /// The name of the plugin that has the place; empty for none. Lives longer than the place.
-[[nodiscard]] std::string_view plugin_of(const PluginPlace& place) noexcept;
+[[nodiscard]] const char* plugin_of(const PluginPlace& place) noexcept;
 
 /// Counts an error of the plugin that has, or had, the place of `connection`, unless that
 /// is_trial().

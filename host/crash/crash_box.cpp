@@ -126,7 +126,7 @@ void report(int signal, const ucontext_t& context) noexcept {
   auto address = counter;
   if (slot == nullptr) std::tie(slot, address) = caller_on(stack);
   const auto in_it = slot != nullptr && address == counter;
-  const auto boundary = current_boundary;
+  const std::string_view function = current_boundary.function.load();
 
   char thread[16] = "";
   ::pthread_getname_np(::pthread_self(), thread, sizeof thread);
@@ -141,11 +141,11 @@ void report(int signal, const ucontext_t& context) noexcept {
     line << " outside of every plugin at ";
     line.hex(counter);
   }
-  if (boundary.function.empty()) {
+  if (function.empty()) {
     line << "; no call into a plugin was under way on this thread\n";
   } else {
-    line << "; last call into a plugin: " << boundary.function << " of plugin " << boundary.plugin
-         << "\n";
+    line << "; last call into a plugin: " << function << " of plugin "
+         << current_boundary.plugin.load() << "\n";
   }
   line.write_to(STDERR_FILENO);
 
@@ -153,8 +153,7 @@ void report(int signal, const ucontext_t& context) noexcept {
   kept << "plugin=" << (slot != nullptr ? std::string_view{slot->plugin} : std::string_view{})
        << " generation=" << (slot != nullptr ? slot->generation : 0U)
        << " sha256=" << (slot != nullptr ? std::string_view{slot->sha256} : std::string_view{})
-       << " signal=" << static_cast<std::uint64_t>(signal) << " function=" << boundary.function
-       << "\n";
+       << " signal=" << static_cast<std::uint64_t>(signal) << " function=" << function << "\n";
   kept.write_to(record);
 }
 

@@ -157,9 +157,9 @@ private:
   }
 
   template <class Body>
-  sy_status make(std::string_view function, const Body& body) {
+  sy_status make(const char* function, const Body& body) {
     if (instance_ == nullptr) return SY_INVALID;
-    const BoundaryCrossed crossed{function, request_.plugin.name};
+    const BoundaryCrossed crossed{function, request_.plugin.name.c_str()};
     return body();
   }
 
@@ -188,7 +188,7 @@ private:
     api_ = &library_.descriptor();
     if (const auto judged = check_descriptor({}, path, *api_, verified); !judged)
       return fail(&error, SY_INVALID, judged.error().text);
-    const BoundaryCrossed crossed{"init()", name};
+    const BoundaryCrossed crossed{"init()", name.c_str()};
     const sy_string settings{request_.settings.data(), request_.settings.size()};
     const auto status = api_->init(&instance_services_.host, settings, &instance_, &error);
     if (status != SY_OK) return status;

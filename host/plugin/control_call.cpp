@@ -12,7 +12,7 @@ OrRefusal<void> control_call(
     ControlThread& control,
     std::chrono::milliseconds limit,
     std::string_view plugin,
-    std::string_view function,
+    const char* function,
     std::function<sy_status(sy_error* error)> body) {
   using enum RefusalCode;
 
@@ -26,7 +26,7 @@ OrRefusal<void> control_call(
   const auto call = std::make_shared<Call>(Call{std::move(body)});
   // Both texts outlive a call that is given up: a literal, and what the call itself holds.
   const auto in_time = control.run(limit, [call, function, name = std::string{plugin}] {
-    const BoundaryCrossed crossed{function, name};
+    const BoundaryCrossed crossed{function, name.c_str()};
     call->status = at_boundary(&call->error, [&] {
       const auto status = call->body(&call->error);
       call->returned = true;

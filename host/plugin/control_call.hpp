@@ -21,7 +21,7 @@ namespace switchyard::host {
     ControlThread& control,
     std::chrono::milliseconds limit,
     std::string_view plugin,
-    std::string_view function,
+    const char* function,
     std::function<sy_status(sy_error* error)> body);
 
 /// control_call() with what is the same in all calls for one plugin.
@@ -31,7 +31,7 @@ struct ControlCaller {
   const std::string plugin;
 
   [[nodiscard]] OrRefusal<void>
-  operator()(std::string_view function, std::function<sy_status(sy_error* error)> body) const {
+  operator()(const char* function, std::function<sy_status(sy_error* error)> body) const {
     return control_call(control, limit, plugin, function, std::move(body));
   }
 };

@@ -41,7 +41,7 @@ OrRefusal<void> rehearse(const PluginEnvironment& around, StagedPlugin plugin, s
   const auto trial = std::make_shared<Rehearsal>(around, name);
   plugin.trial = true;
   trial->code = around.isolate(std::move(plugin));
-  const auto ask = [&](std::string_view function, auto body) {
+  const auto ask = [&](const char* function, auto body) {
     return control_call(
         around.control,
         trial->limit + kStandInMargin,

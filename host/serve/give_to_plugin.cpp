@@ -18,7 +18,7 @@ ServedCode code_of(const Instance& plugin) {
 
 /// The descriptor form: once it is taken the connection is known by its hang-up alone.
 Taken serve_descriptor(Connection& connection, std::uint32_t protocol, const ServedCode& code) {
-  const BoundaryCrossed crossed{"serve_descriptor()", code.services.plugin};
+  const BoundaryCrossed crossed{"serve_descriptor()", code.services.plugin.c_str()};
   const Connection::Ptr kept{&connection}; // detach() gives up the reference of whoever serves it
   sy_descriptor descriptor{};
   descriptor.struct_size = sizeof descriptor;
@@ -55,7 +55,7 @@ Taken serve_protocol(Connection& connection, std::uint32_t protocol, const Serve
   if (mode == ServeMode::Descriptor && !connection.is_secured() &&
       code.api.serve_descriptor != nullptr) // an isolated one gets the descriptor elsewhere
     return serve_descriptor(connection, protocol, code);
-  const BoundaryCrossed crossed{"serve()", code.services.plugin};
+  const BoundaryCrossed crossed{"serve()", code.services.plugin.c_str()};
   if (code.api.serve(code.instance, protocol, &connection) != SY_OK) {
     count_error(code.services, connection.id());
     connection.leave_plugin();

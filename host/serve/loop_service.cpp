@@ -50,7 +50,7 @@ sy_status post(const sy_host* host, std::uint32_t loop, sy_callback run, void* c
   owner.posts.fetch_add(1, std::memory_order_relaxed);
   boost::asio::post(loops[loop]->loop.executor(), [run, context, &owner] {
     {
-      const BoundaryCrossed crossed{"a posted function", owner.plugin};
+      const BoundaryCrossed crossed{"a posted function", owner.plugin.c_str()};
       run(context);
     }
     owner.ended(owner.posts);
@@ -74,7 +74,7 @@ sy_status start_timer(
   waiting.async_wait([made = std::move(made)](boost::system::error_code) {
     if (made->fire == nullptr) return; // stopped
     {
-      const BoundaryCrossed crossed{"a timer's function", made->owner.plugin};
+      const BoundaryCrossed crossed{"a timer's function", made->owner.plugin.c_str()};
       made->fire(made->context);
     }
     made->owner.ended(made->owner.timers);

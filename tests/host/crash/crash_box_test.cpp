@@ -171,11 +171,11 @@ TEST(Boundary, GoesBackToTheOneBefore) {
     const BoundaryCrossed outer{"serve()", "a"};
     {
       const BoundaryCrossed inner{"a timer's function", "b"};
-      EXPECT_EQ(current_boundary.plugin, "b");
+      EXPECT_STREQ(current_boundary.plugin, "b");
     }
-    EXPECT_EQ(current_boundary.function, "serve()");
+    EXPECT_STREQ(current_boundary.function, "serve()");
   }
-  EXPECT_EQ(current_boundary.function, "");
+  EXPECT_STREQ(current_boundary.function, "");
 }
 
 TEST(CrashRecordText, IsWholeOrNothing) {

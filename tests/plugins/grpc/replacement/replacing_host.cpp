@@ -83,7 +83,7 @@ void ReplacingHost::close() {
 }
 
 void ReplacingHost::call(
-    const std::string& function, const std::function<sy_status(sy_error* error)>& body) {
+    const char* function, const std::function<sy_status(sy_error* error)>& body) {
   const auto called =
       control_call(control_, config_.limits.control_timeout, "grpc", function, body);
   if (!called) throw std::runtime_error{called.error().text};

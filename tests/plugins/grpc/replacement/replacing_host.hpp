@@ -45,7 +45,7 @@ public:
   void close();
 
   /// Runs a [control] function of a plugin. Throws the sentence of a failure.
-  void call(const std::string& function, const std::function<sy_status(sy_error* error)>& body);
+  void call(const char* function, const std::function<sy_status(sy_error* error)>& body);
 
   /// Ends the control thread, with what is thread_local there.
   void renew_control_thread();
