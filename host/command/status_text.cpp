@@ -136,8 +136,11 @@ std::string status_text(const json::object& status) {
   std::string text = "switchyard " + field(status, "version") + ", " +
                      (ready != nullptr && *ready == true ? "ready" : "not ready") + ", up " +
                      uptime(status) + ", pid " + field(status, "pid") + ", " +
-                     field(status, "loops") + " loops, " + field(status, "config") + "\n\n";
-  text += listeners_text(list(status, "listeners")) + "\n";
+                     field(status, "loops") + " loops, " + field(status, "config") + "\n";
+  for (const auto& stuck : list(status, "stuck_loops")) {
+    if (stuck.is_object()) text += field(stuck.get_object(), "why") + "\n";
+  }
+  text += "\n" + listeners_text(list(status, "listeners")) + "\n";
   if (const auto& plugins = list(status, "plugins"); !plugins.empty()) {
     text += plugins_text(plugins) + "\n";
   }

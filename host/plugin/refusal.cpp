@@ -241,6 +241,7 @@ constexpr std::array kSentences{
     Sentence{
         NotGoneOn, "generation {} cannot go on, either: {}: restart the server; before that: {}"},
     Sentence{LoopStuck, "cannot begin to serve: {}"},
+    Sentence{SwapStuckLoop, "is not swapped, for {}; unless that goes on, restart the server"},
     Sentence{NotWell, "generation {} was not well {} after {}: {}"},
     Sentence{ProcessEnded, "the process of generation {} had ended {} after {}: {}"},
     Sentence{

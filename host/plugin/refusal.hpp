@@ -102,6 +102,7 @@ enum class RefusalCode : std::uint8_t {
   PauseTooLong,
   NotGoneOn,
   LoopStuck,
+  SwapStuckLoop,
   NotWell,
   ProcessEnded,
   TooManyErrors,

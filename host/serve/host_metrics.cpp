@@ -30,12 +30,15 @@ prometheus::ClientMetric counted(std::uint64_t value, std::string label, std::st
 
 } // namespace
 
-std::string host_metrics(const Config& config, const Loops& loops, const Listening& listening) {
+std::string host_metrics(
+    const Config& config, const Loops& loops, const Listening& listening, std::size_t stuck_loops) {
   const auto sum = totals(loops);
   prometheus::ClientMetric accepted;
   accepted.counter.value = static_cast<double>(sum.accepted);
   prometheus::ClientMetric open;
   open.gauge.value = static_cast<double>(sum.open);
+  prometheus::ClientMetric stuck;
+  stuck.gauge.value = static_cast<double>(stuck_loops);
   std::vector<prometheus::ClientMetric> closed;
   for (std::size_t i = 0; i < sum.closed.size(); ++i)
     closed.push_back(counted(sum.closed[i], "reason", to_string(static_cast<CloseReason>(i))));
@@ -56,7 +59,8 @@ std::string host_metrics(const Config& config, const Loops& loops, const Listeni
            "listener_accepted_total",
            "Connections a listener has taken from the kernel.",
            Counter,
-           std::move(listeners))});
+           std::move(listeners)),
+       family("loops_stuck", "Loops without a turn for limits.control_timeout.", Gauge, {stuck})});
 }
 
 } // namespace switchyard::host

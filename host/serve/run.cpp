@@ -192,9 +192,8 @@ public:
         *records_,
         [this] { server_.switch_routes(); },
         [this] { return server_.follow_plugins(); },
-        [this](const Instance& plugin, std::uint32_t protocol, FileDescriptor socket) {
-          server_.give_trial(plugin, protocol, std::move(socket));
-        }};
+        [this] { return server_.stuck_loop(); },
+        std::bind_front(&Server::give_trial, &server_)};
     swaps_.emplace(plugins);
     reloads_.emplace(ReloadSurroundings{
         plugins,
@@ -213,10 +212,19 @@ public:
     cluster_.emplace(server_.services().interfaces, post);
     plugins_.emplace(server_.services().interfaces, post);
     wait_for_signal();
+    watch_loops();
     context_->run();
   }
 
 private:
+  void watch_loops() {
+    look_.expires_after(LoopWatch::kInterval);
+    look_.async_wait([this](boost::system::error_code) {
+      server_.look_at_loops();
+      watch_loops();
+    });
+  }
+
   void wait_for_signal() {
     signals_.async_wait([this](boost::system::error_code, int signal) {
       take(signal);
@@ -284,6 +292,7 @@ private:
   net::signal_set signals_{*context_, SIGTERM, SIGINT, SIGHUP};
   net::steady_timer deadline_{*context_};
   net::steady_timer postponed_{*context_};
+  net::steady_timer look_{*context_};
   bool draining_ = false;
   std::unique_ptr<ControlServer> socket_;
   FileDescriptor held_; ///< host.data_dir, locked

@@ -1,5 +1,6 @@
 #include <host/isolate/stand_in.hpp>
 #include <host/listen/endpoint.hpp>
+#include <host/serve/give_to_plugin.hpp>
 #include <host/serve/host_metrics.hpp>
 #include <host/serve/loop_service.hpp>
 #include <host/serve/plugin_log.hpp>
@@ -119,8 +120,10 @@ Server::Server(Config config, Log& log, Inherited inherited)
       loop_service_{make_loop_service(loop_count(config_))},
       services_{make_plugin_log(log), config_.limits.control_timeout / 2, &server_names_} {
   in_use_.config = std::make_shared<const Config>(config_);
-  for (std::uint32_t i = 0; i < loop_count(config_); ++i)
+  for (std::uint32_t i = 0; i < loop_count(config_); ++i) {
     loops_.push_back(std::make_unique<LoopStages>(i, in_use_.config, log.component("route")));
+    watch_.add(loops_.back()->loop.executor());
+  }
 }
 
 Server::~Server() {
@@ -245,9 +248,24 @@ std::optional<std::string> Server::follow(Prepared prepared) {
       log->info("listening name={} address={}", names[i], now.listening.address(i));
   }
   in_use_.listening.settle();
-  if (!stuck) return std::nullopt;
-  return "loop " + std::to_string(*stuck) +
-         " did nothing for limits.control_timeout: a plugin blocks it";
+  return stuck;
+}
+
+std::optional<std::string> Server::give_trial(
+    const Instance& plugin,
+    std::uint32_t protocol,
+    FileDescriptor socket,
+    std::chrono::milliseconds limit) {
+  const auto loop = watch_.first_to_turn(Loop::Clock::now() + limit);
+  if (!loop) return to_string(watch_.describe(0, limit));
+  host::give_trial(*loops_[*loop], std::move(socket), protocol, plugin);
+  return std::nullopt;
+}
+
+std::optional<std::string> Server::stuck_loop() const {
+  const auto stuck = watch_.stuck();
+  if (stuck.empty()) return std::nullopt;
+  return to_string(stuck.front());
 }
 
 void Server::start_accepting(LoopStages& loop, const Listening& listening) {
@@ -261,7 +279,7 @@ void Server::start_accepting(LoopStages& loop, const Listening& listening) {
   }
 }
 
-std::optional<std::uint32_t> Server::on_each_loop(LoopTask task) {
+std::optional<std::string> Server::on_each_loop(LoopTask task) {
   const auto shared = std::make_shared<const LoopTask>(std::move(task)); // a late loop still has it
   std::vector<std::future<void>> ends;
   for (const auto& stages : loops_) {
@@ -274,7 +292,8 @@ std::optional<std::uint32_t> Server::on_each_loop(LoopTask task) {
   }
   const auto deadline = Loop::Clock::now() + config_.limits.control_timeout;
   for (std::uint32_t i = 0; i < ends.size(); ++i) {
-    if (ends[i].wait_until(deadline) == std::future_status::timeout) return i;
+    if (ends[i].wait_until(deadline) == std::future_status::timeout)
+      return to_string(watch_.describe(i, config_.limits.control_timeout));
   }
   return std::nullopt;
 }
@@ -284,9 +303,7 @@ void Server::on_each_loop_or_exit(LoopTask task) {
   if (!stuck) return;
   // Its thread cannot be ended from outside, and what it holds cannot be taken away: the kernel
   // can.
-  log_.component("listen")->critical(
-      "loop {} did nothing for limits.control_timeout, a plugin blocks it: exiting at once",
-      *stuck);
+  log_.component("listen")->critical("{}; exiting at once", *stuck);
   std::fflush(nullptr);
   std::_Exit(EXIT_FAILURE);
 }
@@ -363,7 +380,8 @@ Server::End Server::shut_down_now() {
 }
 
 std::string Server::metrics() const {
-  return host_metrics(config_, loops_, in_use_.listening) + services_.metrics.text();
+  return host_metrics(config_, loops_, in_use_.listening, watch_.stuck().size()) +
+         services_.metrics.text();
 }
 
 } // namespace switchyard::host

@@ -4,7 +4,7 @@
 #include <host/listen/listening.hpp>
 #include <host/log/log.hpp>
 #include <host/plugin/plugin_set.hpp>
-#include <host/serve/give_to_plugin.hpp>
+#include <host/serve/loop_watch.hpp>
 #include <host/serve/stages.hpp>
 #include <host/services/services.hpp>
 
@@ -100,10 +100,18 @@ public:
   [[nodiscard]] std::optional<std::string> follow_plugins();
 
   /// Gives `socket`, one end of a pair, to `plugin`, which may not serve yet, as a connection of
-  /// its `protocol`-th protocol.
-  void give_trial(const Instance& plugin, std::uint32_t protocol, FileDescriptor socket) {
-    host::give_trial(*loops_.front(), std::move(socket), protocol, plugin);
-  }
+  /// its `protocol`-th protocol, on a loop that has a turn within `limit`; else a sentence.
+  [[nodiscard]] std::optional<std::string> give_trial(
+      const Instance& plugin,
+      std::uint32_t protocol,
+      FileDescriptor socket,
+      std::chrono::milliseconds limit);
+
+  /// Each LoopWatch::kInterval, until finish().
+  void look_at_loops() { watch_.look(config_.limits.control_timeout); }
+
+  /// A sentence of a loop that look_at_loops() has found stuck, and that still is.
+  [[nodiscard]] std::optional<std::string> stuck_loop() const;
 
   /// What `switchyard status` shows. Shape: host/control/README.md.
   [[nodiscard]] boost::json::object status() const;
@@ -122,9 +130,9 @@ private:
   End shut_down_now();
 
   using LoopTask = std::function<void(LoopStages&)>;
-  // Runs `task` on every loop and waits, for limits.control_timeout at most. Names a loop that has
-  // not.
-  [[nodiscard]] std::optional<std::uint32_t> on_each_loop(LoopTask task);
+  // Runs `task` on every loop and waits, for limits.control_timeout at most. A sentence of a loop
+  // that has not.
+  [[nodiscard]] std::optional<std::string> on_each_loop(LoopTask task);
   void on_each_loop_or_exit(LoopTask task);
   [[nodiscard]] std::uint64_t connections_open() const;
 
@@ -136,6 +144,7 @@ private:
   ServerNames server_names_; // older than what asks it: sessions of TLS
   DispatchSwitch dispatch_;  // older than the loops
   Loops loops_;
+  LoopWatch watch_{log_.component("listen")};
   Prepared in_use_; // what the loops have
   sy_loops loop_service_;
   Services services_;

@@ -101,14 +101,21 @@ json::object Server::status() const {
   for (const auto& plugin : plugins_->parting())
     plugins.emplace_back(describe(*plugin));
 
+  json::array stuck;
+  for (const auto& loop : watch_.stuck()) {
+    stuck.emplace_back(
+        json::object{{"loop", loop.loop}, {"plugin", loop.plugin}, {"why", to_string(loop)}});
+  }
+
   const auto uptime = std::chrono::steady_clock::now() - started_;
   return {
       {"version", SWITCHYARD_VERSION},
       {"pid", ::getpid()},
       {"uptime_s", std::chrono::duration<double>{uptime}.count()},
-      {"ready", ready_},
+      {"ready", ready_ && stuck.empty()},
       {"config", config_.file},
       {"loops", loops_.size()},
+      {"stuck_loops", std::move(stuck)},
       {"listeners", std::move(listeners)},
       {"connections",
        json::object{

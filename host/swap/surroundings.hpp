@@ -5,6 +5,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -32,9 +33,17 @@ struct SwapSurroundings {
   /// The same, and returns when no loop goes by one of before any more; else a sentence.
   std::function<std::optional<std::string>()> follow_plugins;
 
+  /// A sentence of a loop that is known to be stuck. Waits for nothing.
+  std::function<std::optional<std::string>()> stuck_loop = [] { return std::nullopt; };
+
   /// Gives `plugin`, active and perhaps without a route to it, one end of a socket pair as a
-  /// connection of its `protocol`-th protocol, on a loop. It counts as nobody's.
-  std::function<void(const Instance& plugin, std::uint32_t protocol, FileDescriptor socket)>
+  /// connection of its `protocol`-th protocol, on a loop. It counts as nobody's. A sentence when no
+  /// loop has a turn within `limit`.
+  std::function<std::optional<std::string>(
+      const Instance& plugin,
+      std::uint32_t protocol,
+      FileDescriptor socket,
+      std::chrono::milliseconds limit)>
       give_trial{};
 };
 

@@ -64,6 +64,7 @@ struct Swaps::State {
 
   [[nodiscard]] SwapStanding standing(const Generations& plugin) const;
   [[nodiscard]] std::optional<Refusal> not_now(const Generations& plugin) const;
+  [[nodiscard]] std::optional<Refusal> no_swap_now(const Generations& plugin) const;
   std::shared_ptr<Swap> begin(
       Generations& plugin,
       PluginOrigin origin,
@@ -398,6 +399,13 @@ std::optional<Refusal> Swaps::State::not_now(const Generations& plugin) const {
   return host::not_now(standing(plugin), related, around.config.swap);
 }
 
+/// Unlike a reload, a swap is undone when a loop does not follow, and its code could never leave.
+std::optional<Refusal> Swaps::State::no_swap_now(const Generations& plugin) const {
+  if (auto refusal = not_now(plugin)) return refusal;
+  if (const auto stuck = around.stuck_loop()) return refuse(SwapStuckLoop, plugin.name(), {*stuck});
+  return std::nullopt;
+}
+
 /// Begins a swap; an open window of the same plugin ends.
 std::shared_ptr<Swaps::Swap> Swaps::State::begin(
     Generations& plugin,
@@ -455,7 +463,7 @@ ControlReply Swaps::swap(
   auto* plugin = s.around.plugins.find(name);
   if (plugin == nullptr) return no_such(name);
   if (s.held) return failure(refuse(ReloadUnderWay, name, {}).text);
-  if (const auto refusal = s.not_now(*plugin)) return failure(refusal->text);
+  if (const auto refusal = s.no_swap_now(*plugin)) return failure(refusal->text);
   auto origin = plugin->file(library);
   if (s.current.contains(plugin)) { // a file that cannot serve is not to end its window
     const auto path = source_of(s.around.config.host, origin.config);
@@ -474,7 +482,7 @@ ControlReply Swaps::plan(const std::string& name, const std::string& library, bo
   if (plugin->candidate() != nullptr) return failure(refuse(SwapUnderWay, name, {}).text);
   auto plan = plan_swap(*plugin, library, canary, s.around.plugins, s.around.services);
   if (!plan) return failure(plan.error().text);
-  const auto refusal = s.not_now(*plugin);
+  const auto refusal = s.no_swap_now(*plugin);
   (*plan)["not_now"] = refusal ? refusal->text : std::string{};
   return *std::move(plan);
 }

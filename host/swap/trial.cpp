@@ -144,7 +144,9 @@ prove_answers(const SwapSurroundings& around, const Instance& fresh, Clock::dura
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
       return refuse(RefusalCode::TrialImpossible, fresh.name(), {protocol.name});
     const FileDescriptor here{ends[0]};
-    around.give_trial(fresh, index, FileDescriptor{ends[1]});
+    const auto left = std::chrono::ceil<milliseconds>(until - Clock::now());
+    if (const auto stuck = around.give_trial(fresh, index, FileDescriptor{ends[1]}, left))
+      return refuse(RefusalCode::LoopStuck, fresh.name(), {*stuck});
     const auto said = converse(here.get(), *protocol.trial, until);
     if (auto judged = judge(said, fresh, protocol.name, limit); !judged) return judged;
   }

@@ -6,7 +6,6 @@ import json
 import os
 import pathlib
 import re
-import select
 import shutil
 import signal
 import tempfile
@@ -408,35 +407,6 @@ class Refuses(Reload):
         self.server.signal(signal.SIGHUP)
         self.server.wait_for_line(r"not reloaded, everything stays as it was: .*the table is locked")
         self.pings(self.server.address)
-
-
-class StuckLoop(Reload):
-    def test_leaves_the_others_their_goodbye_and_the_old_code_in_memory(self):
-        self.settings = {
-            "host": {"loops": 2},
-            "limits": {"connections_per_client": 0, "control_timeout": "4s" if SANITIZED else "2s", "drain_timeout": "2s"},
-            "plugins": NETRPC | swapped("deadlocks"),
-        }
-        server = Server(**self.settings)
-        self.addCleanup(server.scratch.cleanup)
-        self.addCleanup(server.kill)  # it cannot end in order
-        # The kernel chooses the loop: of so many, each has some.
-        sessions = [wire.Yamux(self.enterContext(wire.dial(server.address))) for _ in range(32)]
-        for session in sessions:
-            session.echo(1)
-        on_loop = {}
-        for connection in (self.enterContext(wire.dial(server.address)) for _ in range(32)):
-            wire.send(connection, bytes([SWAPPED]))
-            on_loop[wire.read_exactly(connection, 1)[0]] = connection
-        wire.send(on_loop[1], b"x")  # the first loop is needed for trial connections
-        wire.read_exactly(on_loop[1], 1)
-
-        self.write(server, plugins={"netrpc": {"library": version("netrpc_next")}} | swapped("deadlocks"))
-        self.assertIn("loop 1 did nothing", command("reload", "--socket", server.socket))
-        told, _, _ = select.select([session.connection for session in sessions], [], [], wire.LIMIT)
-        session = next(session for session in sessions if session.connection in told)
-        self.assertEqual(session.read().kind, wire.GO_AWAY)
-        server.wait_for_line(r"plugin.netrpc: retained reason=.a loop does not return from it")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+"""A plugin blocks a loop for good: the operator is told which, and what else is asked for does not get the blame."""
+
+import select
+import subprocess
+import unittest
+
+import wire
+from process import START
+from server import BINARY, SANITIZED, Server, command, configuration
+from swap import SWAPPED, Swap, setUpModule, tearDownModule, version  # noqa: F401
+
+STUCK = r"loop 0 did nothing for \d+ m?s: a call of plugin swapped does not return \(the end of a read\)"
+
+
+class StuckLoop(Swap):
+    def settings(self, netrpc):
+        return {
+            "host": {"loops": self.loops},
+            "limits": {"connections_per_client": 0, "control_timeout": "4s" if SANITIZED else "2s", "drain_timeout": "2s"},
+            "swap": {"trial_timeout": "4s" if SANITIZED else "2s"},
+            "plugins": {"netrpc": {"library": version(netrpc)}, "swapped": {"library": version("swapped_deadlocks")}},
+        }
+
+    def start(self, loops):
+        self.loops = loops
+        self.server = Server(**self.settings("netrpc"))
+        self.addCleanup(self.server.scratch.cleanup)
+        self.addCleanup(self.server.kill)  # it cannot end in order
+
+    def connections(self):
+        """The kernel chooses the loop: of so many, each has some."""
+        return [self.enterContext(wire.dial(self.server.address)) for _ in range(32)]
+
+    def block_first_loop(self):
+        on_loop = {}
+        for connection in self.connections():
+            wire.send(connection, bytes([SWAPPED]))
+            on_loop[wire.read_exactly(connection, 1)[0]] = connection
+        wire.send(on_loop[0], b"x")
+        wire.read_exactly(on_loop[0], 1)
+
+    def reload(self, expected=0):
+        self.server.file.write_text(configuration(self.server.file.parent, **self.settings("netrpc_next")))
+        return command("reload", "--socket", self.server.socket, expected=expected)
+
+    def test_is_told_unasked_and_a_swap_is_refused_before_it_loads_anything(self):
+        self.start(loops=2)
+        self.assertEqual(self.server.metrics()["switchyard_host_loops_stuck"], 0)
+        self.block_first_loop()
+
+        self.server.wait_for_line(STUCK + ".* restart the server")
+        self.assertEqual(self.server.metrics()["switchyard_host_loops_stuck"], 1)
+        self.assertEqual([(one["loop"], one["plugin"]) for one in self.server.status()["stuck_loops"]], [(0, "swapped")])
+        status = subprocess.run([BINARY, "status", "--socket", self.server.socket], capture_output=True, text=True, timeout=START)
+        self.assertEqual(status.returncode, 1)
+        self.assertRegex(status.stdout, "not ready.*\n" + STUCK)
+
+        self.assertRegex(self.refused(self.server, "netrpc", version("netrpc_next")), "netrpc: is not swapped, for " + STUCK)
+        self.assertEqual(len(self.plugin(self.server, "netrpc")["generations"]), 1)
+
+    def test_a_reload_leaves_the_others_their_goodbye_and_the_old_code_in_memory(self):
+        self.start(loops=2)
+        sessions = [wire.Yamux(connection) for connection in self.connections()]
+        for session in sessions:
+            session.echo(1)
+        self.block_first_loop()
+
+        self.assertRegex(self.reload(), "but " + STUCK)
+        told, _, _ = select.select([session.connection for session in sessions], [], [], wire.LIMIT)
+        session = next(session for session in sessions if session.connection in told)
+        self.assertEqual(session.read().kind, wire.GO_AWAY)
+        self.server.wait_for_line(r"plugin.netrpc: retained reason=.a loop does not return from it")
+
+    def test_a_trial_for_which_no_loop_is_left_is_not_held_against_the_new_version(self):
+        self.start(loops=1)
+        self.block_first_loop()
+        self.assertRegex(self.reload(expected=1), "netrpc: cannot begin to serve: " + STUCK)
+
+
+if __name__ == "__main__":
+    unittest.main()
