@@ -273,9 +273,11 @@ protected:
 
   /// Until what has been posted to Node::files() has run; not what that has posted in turn.
   void wait_for_files() {
-    std::promise<void> reached;
-    node->files().post([&reached] { reached.set_value(); });
-    reached.get_future().wait();
+    const auto reached = std::make_shared<std::promise<void>>();
+    auto end = reached->get_future();
+    node->files().post([reached] { reached->set_value(); });
+    ASSERT_EQ(end.wait_for(std::chrono::seconds{60}), std::future_status::ready)
+        << "the thread of the files hangs";
   }
 
   FakeHost host;
