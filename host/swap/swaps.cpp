@@ -73,6 +73,7 @@ struct Swaps::State {
   void
   restart_users(const Generations& provider, const std::function<void(const Refusal&)>& failed);
   void depart(Generations& plugin, Instance& generation);
+  void note_forced(const Generations& plugin, const Instance& generation);
 };
 
 /// One of them, from its begin to its end.
@@ -359,6 +360,9 @@ void Swaps::Swap::end(const Refusal& why) {
       {"generation", generation_},
       {"version", version_},
       {"why", why.text}};
+  for (const auto& leaving : plugin_.leaving()) { // one that was given up does not depart
+    if (leaving->generation() == generation_) swaps_.note_forced(plugin_, *leaving);
+  }
   const auto kept = shared_from_this();
   swaps_.current.erase(&plugin_);
   if (phase_ == SwapPhase::Failed && failed_) failed_(why);
@@ -442,14 +446,17 @@ void Swaps::State::restart_users(
 
 void Swaps::State::depart(Generations& plugin, Instance& generation) {
   const auto gone = [this, &plugin, &generation] {
-    const auto outcome = outcomes.find(&plugin);
-    if (outcome != outcomes.end() && !generation.forced().empty()) {
-      outcome->second["left"] =
-          "generation " + std::to_string(generation.generation()) + ' ' + generation.forced();
-    }
+    note_forced(plugin, generation);
     plugin.forget(generation);
   };
   host::depart(around.context, generation, around.config.limits, wanted, gone);
+}
+
+/// What had to be done for `generation` goes into the outcome of the last swap.
+void Swaps::State::note_forced(const Generations& plugin, const Instance& generation) {
+  const auto outcome = outcomes.find(&plugin);
+  if (outcome == outcomes.end() || generation.forced().empty()) return;
+  outcome->second["left"] = said(generation) + ' ' + generation.forced();
 }
 
 Swaps::Swaps(SwapSurroundings surroundings)

@@ -222,6 +222,8 @@ class GivenUp(Swap):
                 why = command("plugin", "why", "swapped", "--socket", server.socket)
                 self.assertRegex(why, r"rolled back: .*generation 2 .*health\(\) did not return within")
                 server.wait_for_line(sentence)
+                if isolation == "none":
+                    self.assertIn(sentence, why)
 
 
 class Windows(Swap):
