@@ -1,16 +1,20 @@
 #pragma once
 
+#include <initializer_list>
 #include <signal.h>
 
 namespace switchyard::host {
 
-/// While it lives, threads that are started here begin with every signal blocked: signals are the
-/// main thread's. One thread.
+/// While it lives, threads that are started here begin with signals blocked: they are the main
+/// thread's. Not those of a fault: blocked, one ends the process without its handler
+/// (sigprocmask(2)), and so without a word of the crash box. One thread.
 class SignalsBlocked {
 public:
   SignalsBlocked() noexcept {
     sigset_t all;
     sigfillset(&all);
+    for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP})
+      sigdelset(&all, fault);
     pthread_sigmask(SIG_SETMASK, &all, &before_);
   }
 

@@ -150,7 +150,7 @@ class Swapped(VersionCase):
 
 @unittest.skipIf(SANITIZED, "a sanitizer ends a process that crashes in its own way")
 class Crashes(VersionCase):
-    INSTALLED = ("swapped_good", "swapped_crash_in_serve")
+    INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_crash_in_health")
 
     def setUp(self):
         super().setUp()
@@ -215,6 +215,17 @@ class Crashes(VersionCase):
         self.assertIn("has crashed 1 time: it is quarantined", process.log)
         self.assertEqual(self.plugin()["sha256"], good)
         self.assertEqual(self.says(), b"good\n")
+        process.stop()
+
+    def test_on_the_control_thread_are_told_and_counted_too(self):
+        self.window = "60s"
+        self.write()
+        process = self.start()
+        self.ask("plugin", "swap", "swapped", self.directory / "swapped_crash_in_health.so")
+        self.assertEqual(process.wait(), -signal.SIGILL)
+        self.assertRegex(process.log, r"crashed signal=4 \(SIGILL\) thread=control in plugin swapped generation 2 .*: health\(\) of plugin swapped")
+        process = self.start()
+        self.assertIn("has crashed 1 time: it is quarantined", process.log)
         process.stop()
 
     def test_of_what_was_taken_back_are_not_held_against_it(self):

@@ -22,6 +22,7 @@ std::chrono::steady_clock::time_point now() {
 struct Seen {
   std::array<char, 16> name{};
   bool terminate_blocked = false;
+  bool fault_blocked = true;
 };
 
 TEST(Threads, RunNamedAndWithoutTheSignalsOfTheMainThread) {
@@ -34,6 +35,7 @@ TEST(Threads, RunNamedAndWithoutTheSignalsOfTheMainThread) {
     sigset_t blocked;
     pthread_sigmask(SIG_SETMASK, nullptr, &blocked);
     into.terminate_blocked = sigismember(&blocked, SIGTERM) == 1;
+    into.fault_blocked = sigismember(&blocked, SIGSEGV) == 1;
   };
 
   ASSERT_EQ(threads.spawn(text("a name of over 15 bytes"), look, &seen, &thread), SY_OK);
@@ -41,6 +43,7 @@ TEST(Threads, RunNamedAndWithoutTheSignalsOfTheMainThread) {
 
   EXPECT_STREQ(seen.name.data(), "a name of over ");
   EXPECT_TRUE(seen.terminate_blocked);
+  EXPECT_FALSE(seen.fault_blocked) << "the crash box would not hear of it";
   EXPECT_EQ(threads.reap(now()), 0U);
 
   sigset_t blocked;

@@ -163,6 +163,8 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 static sy_status health(sy_instance* instance, sy_error* error) {
 #if defined(DEADLOCKS)
   take_the_lock();
+#elif defined(CRASH_IN_HEALTH)
+  if (atomic_fetch_add(&instance->checks, 1) >= 3) __builtin_trap(); /* after the flip */
 #elif defined(UNWELL_AFTER)
   if (atomic_fetch_add(&instance->checks, 1) >= UNWELL_AFTER) {
     return failure(error, "the table is full");
