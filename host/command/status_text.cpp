@@ -129,6 +129,13 @@ std::string canary_text(const json::object& line) {
   return field(line, "taken") == "0" ? text + "; without a connection it has shown little" : text;
 }
 
+std::string warnings_text(const json::object& answer) {
+  std::string text;
+  for (const auto& warning : list(answer, "warnings"))
+    text += "  but " + text_of(warning) + "\n";
+  return text;
+}
+
 } // namespace
 
 std::string status_text(const json::object& status) {
@@ -140,7 +147,7 @@ std::string status_text(const json::object& status) {
   for (const auto& stuck : list(status, "stuck_loops")) {
     if (stuck.is_object()) text += field(stuck.get_object(), "why") + "\n";
   }
-  text += "\n" + listeners_text(list(status, "listeners")) + "\n";
+  text += warnings_text(status) + "\n" + listeners_text(list(status, "listeners")) + "\n";
   if (const auto& plugins = list(status, "plugins"); !plugins.empty()) {
     text += plugins_text(plugins) + "\n";
   }
@@ -269,7 +276,7 @@ std::string swap_text(const json::object& answer) {
     text += " again; generation " + back + " leaves";
   if (const auto window = field(answer, "window_ms"); !window.empty() && window != "0")
     text += "; rollback is possible for " + window + " ms";
-  return text + "\n";
+  return text + "\n" + warnings_text(answer);
 }
 
 std::string reload_text(const json::object& answer) {
@@ -290,9 +297,7 @@ std::string reload_text(const json::object& answer) {
   }
   if (!changes.empty()) text += table.text();
   if (field(answer, "certificates") == "yes" && !tried) text += "  certificates were read anew\n";
-  for (const auto& warning : list(answer, "warnings"))
-    if (warning.is_string()) text.append("  but ").append(warning.get_string()).append("\n");
-  return text;
+  return text + warnings_text(answer);
 }
 
 std::string plan_text(const json::object& plan) {

@@ -371,6 +371,8 @@ Reloads::Reload::Fault Reloads::Reload::flip() {
   plugins().follow();
   if (const auto stuck = (*follow)()) warnings_.push_back(*stuck);
   leave();
+  if (const auto& unsaved = reloads_.around.plugins.records.unsaved(); !unsaved.empty())
+    warnings_.push_back(unsaved);
   return std::nullopt;
 }
 

@@ -71,6 +71,8 @@ json::object with_records(json::object status, const SwapRecords& records) {
     if (auto swapped = records.describe(plugin.at("name").as_string()); !swapped.empty())
       plugin["swapped"] = std::move(swapped);
   }
+  if (!records.unsaved().empty())
+    status["warnings"].emplace_array().emplace_back(records.unsaved());
   return status;
 }
 
@@ -212,17 +214,28 @@ public:
     cluster_.emplace(server_.services().interfaces, post);
     plugins_.emplace(server_.services().interfaces, post);
     wait_for_signal();
-    watch_loops();
+    look_after();
     context_->run();
+    save_records();
   }
 
 private:
-  void watch_loops() {
+  void look_after() {
     look_.expires_after(LoopWatch::kInterval);
     look_.async_wait([this](boost::system::error_code) {
       server_.look_at_loops();
-      watch_loops();
+      save_records();
+      look_after();
     });
+  }
+
+  /// Tries again what the disk has not taken, and says when that begins and ends.
+  void save_records() {
+    records_->save_again();
+    const auto& unsaved = records_->unsaved();
+    if (std::exchange(unsaved_, unsaved) == unsaved) return;
+    if (unsaved.empty()) return log_->warn("the next start will use the versions that serve now");
+    log_->error("{}", unsaved);
   }
 
   void wait_for_signal() {
@@ -297,6 +310,7 @@ private:
   std::unique_ptr<ControlServer> socket_;
   FileDescriptor held_; ///< host.data_dir, locked
   std::optional<SwapRecords> records_;
+  std::string unsaved_; ///< of them, as logged
   std::optional<Swaps> swaps_;
   std::optional<Reloads> reloads_;
   std::optional<Cluster> cluster_;

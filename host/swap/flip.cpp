@@ -132,22 +132,11 @@ bool flip_back(const SwapSurroundings& around, Generations& plugin) {
 }
 
 void begin_trial(const SwapSurroundings& around, const Generations& plugin) {
-  const auto kept = around.records.flipped(plugin, *plugin.warm(), around.config.host);
-  if (kept) return;
-  around.services.log.write(
-      plugin.name(), SY_LOG_ERROR, "a crash would not be held against it: " + kept.error().text);
+  around.records.flipped(plugin, *plugin.warm(), around.config.host);
 }
 
 void commit(const SwapSurroundings& around, Generations& plugin, const Instance* before) {
-  const auto kept = around.records.committed(plugin, before, around.config.host);
-  if (!kept) {
-    around.services.log.write(
-        plugin.name(),
-        SY_LOG_ERROR,
-        "the next start will not know of the swap: " + kept.error().text);
-    return;
-  }
-  put_in_place(around, plugin, *kept);
+  put_in_place(around, plugin, around.records.committed(plugin, before, around.config.host));
 }
 
 } // namespace switchyard::host

@@ -38,7 +38,7 @@ flip(const SwapSurroundings& around, Generations& plugin);
 void begin_trial(const SwapSurroundings& around, const Generations& plugin);
 
 /// The generation of `plugin` that serves stays, after one that served (null: none did): the next
-/// start knows it. Said in the log when it will not.
+/// start knows it.
 void commit(const SwapSurroundings& around, Generations& plugin, const Instance* before);
 
 } // namespace switchyard::host

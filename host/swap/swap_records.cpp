@@ -23,9 +23,6 @@ namespace json = boost::json;
 
 namespace {
 
-/// That a text is one, and not why there is none.
-constexpr auto kPath = boost::system::in_place_value;
-
 std::string short_hash(const KeptVersion& version) {
   return version.sha256.substr(0, 16);
 }
@@ -55,6 +52,16 @@ std::string outdated(const SwapRecord& record, const PluginConfig& plugin) {
   if (sha256_of(version.copy) != version.sha256) return "its copy is not what it was";
   // The host may be another than the one it came to.
   return refusal_of({plugin.name, version.copy, "the command line"}, plugin);
+}
+
+/// 0, or errno. Of a generation that has left meanwhile no copy can be made, nor ever will.
+int make_copy(const std::string& copy, const std::string& staged, const std::string& signature) {
+  if (::mkdir(fs::path{copy}.parent_path().c_str(), 0700) != 0 && errno != EEXIST) return errno;
+  if (::link(staged.c_str(), copy.c_str()) != 0 && errno != EEXIST)
+    return errno == ENOENT ? 0 : errno;
+  if (signature.empty()) return 0;
+  const auto written = write_file(copy + ".sig", signature, 0400, Existing::Replace);
+  return written ? 0 : written.error().value();
 }
 
 } // namespace
@@ -130,53 +137,39 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
     about += ": it is quarantined and " + record.before->version + " (sha256 " +
              short_hash(*record.before) + ") is used; plugin swap to another version lifts that";
   }
-  if (const auto problem = save()) about += "; " + *problem;
+  save();
   return about;
 }
 
-boost::system::result<KeptVersion, KeepFault>
-SwapRecords::keep(const Instance& generation, std::string_view configured) {
-  const auto directory = data_dir_ + "/kept";
+/// The next save() makes its copy.
+KeptVersion SwapRecords::keep(const Instance& generation, std::string_view configured) {
   KeptVersion version{
-      .copy = directory + '/' + generation.name() + '-' + generation.sha256().substr(0, 16) + ".so",
+      .copy = data_dir_ + "/kept/" + generation.name() + '-' + generation.sha256().substr(0, 16) +
+              ".so",
       .sha256 = generation.sha256(),
       .version = generation.manifest()->version,
       .source = source_of(generation),
       .configured = generation.sha256() == configured};
-  const auto failed = [&](int error) {
-    return KeepFault{version.copy + " cannot be made: " + std::generic_category().message(error)};
-  };
-  if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) return failed(errno);
-  if (::link(generation.staged().c_str(), version.copy.c_str()) != 0 && errno != EEXIST)
-    return failed(errno);
-  if (const auto signature = generation.signature(); !signature.empty()) {
-    const auto written = write_file(version.copy + ".sig", signature, 0400, Existing::Replace);
-    if (!written) return failed(written.error().value());
-  }
+  owed_[version.copy] = {generation.staged(), generation.signature()};
   return version;
 }
 
-boost::system::result<void, KeepFault>
-SwapRecords::flipped(const Generations& plugin, const Instance& before, const HostConfig& host) {
+void SwapRecords::flipped(
+    const Generations& plugin, const Instance& before, const HostConfig& host) {
   const auto& serving = plugin.serving();
-  if (before.sha256() == serving.sha256()) return {};
+  if (before.sha256() == serving.sha256()) return;
   const auto configured = configured_sha256(host, plugin.config());
   auto trial = keep(serving, configured);
-  if (!trial) return trial.error();
   auto known = records_.find(plugin.name());
   if (known == records_.end() || in_use(known->second).sha256 != before.sha256()) {
-    auto now = keep(before, configured);
-    if (!now) return now.error();
-    known =
-        records_.insert_or_assign(plugin.name(), SwapRecord{.now = *std::move(now), .before = {}})
-            .first;
+    SwapRecord record{.now = keep(before, configured), .before = {}};
+    known = records_.insert_or_assign(plugin.name(), std::move(record)).first;
   }
   // An upgrade may have exchanged the file since that was committed.
   auto& now = known->second.now;
   now.configured = now.configured && now.sha256 == configured;
-  known->second.on_trial = *std::move(trial);
-  if (const auto problem = save()) return KeepFault{*problem};
-  return {};
+  known->second.on_trial = std::move(trial);
+  save();
 }
 
 std::string SwapRecords::taken_back(std::string_view plugin) {
@@ -185,30 +178,24 @@ std::string SwapRecords::taken_back(std::string_view plugin) {
     found->second.on_trial.reset();
     const auto& record = found->second;
     if (record.now.configured && !record.before) records_.erase(found); // it was for the trial
-    static_cast<void>(save());                                          // as in discard()
+    save();
   }
   return plugin_in_place(plugin);
 }
 
-boost::system::result<std::string, KeepFault>
+std::string
 SwapRecords::committed(const Generations& plugin, const Instance* before, const HostConfig& host) {
   const auto& serving = plugin.serving();
   const auto configured = configured_sha256(host, plugin.config());
   if (before != nullptr && before->sha256() == serving.sha256()) {
     if (serving.sha256() == configured) named(plugin.name());
-    return {kPath, plugin_in_place(plugin.name())};
+    return plugin_in_place(plugin.name());
   }
-  auto now = keep(serving, configured);
-  if (!now) return now.error();
-  SwapRecord record{.now = *std::move(now), .before = std::nullopt};
-  if (before != nullptr) {
-    auto kept = keep(*before, configured);
-    if (!kept) return kept.error();
-    record.before = *std::move(kept);
-  }
+  SwapRecord record{.now = keep(serving, configured), .before = std::nullopt};
+  if (before != nullptr) record.before = keep(*before, configured);
   records_[plugin.name()] = std::move(record);
-  if (const auto problem = save()) return KeepFault{*problem};
-  return {kPath, plugin_in_place(plugin.name())};
+  save();
+  return plugin_in_place(plugin.name());
 }
 
 std::string SwapRecords::before(std::string_view plugin) const {
@@ -222,14 +209,14 @@ void SwapRecords::named(std::string_view plugin) {
   if (found == records_.end()) return;
   if (found->second.quarantined) return discard(plugin);
   found->second.now.configured = true;
-  static_cast<void>(save()); // as below
+  save();
 }
 
 void SwapRecords::discard(std::string_view plugin) {
   const auto found = records_.find(plugin);
   if (found == records_.end()) return;
   records_.erase(found);
-  static_cast<void>(save()); // what stays in the file is asked about by the next reload
+  save();
 }
 
 json::object SwapRecords::describe(std::string_view plugin) const {
@@ -269,11 +256,36 @@ std::string SwapRecords::source_of(const Instance& generation) const {
   return generation.library();
 }
 
-/// Writes the file, and removes copies that nobody needs any more. A sentence when it cannot.
-std::optional<std::string> SwapRecords::save() {
-  const auto file = data_dir_ + "/swapped.json";
-  if (const auto written = write_file(file, to_text(records_), 0600, Existing::Replace); !written)
-    return file + " cannot be written: " + written.error().message();
+void SwapRecords::save_again() {
+  if (!unsaved_.empty()) save();
+}
+
+void SwapRecords::save() {
+  auto problem = make_copies();
+  if (!problem) {
+    const auto file = data_dir_ + "/swapped.json";
+    if (const auto written = write_file(file, to_text(records_), 0600, Existing::Replace); !written)
+      problem = file + " cannot be written: " + written.error().message();
+  }
+  if (problem) {
+    unsaved_ = "the next start may use other versions of plugins than serve now: " + *problem;
+  } else {
+    unsaved_.clear();
+    remove_copies_unneeded();
+  }
+}
+
+/// A sentence of one that is still owed.
+std::optional<std::string> SwapRecords::make_copies() {
+  for (; !owed_.empty(); owed_.erase(owed_.begin())) {
+    const auto& [copy, original] = *owed_.begin();
+    if (const auto error = make_copy(copy, original.staged, original.signature); error != 0)
+      return copy + " cannot be made: " + std::generic_category().message(error);
+  }
+  return std::nullopt;
+}
+
+void SwapRecords::remove_copies_unneeded() const {
   std::vector<std::string> needed;
   for (const auto& [plugin, record] : records_) {
     for (const auto& version : {std::optional{record.now}, record.before, record.on_trial}) {
@@ -287,7 +299,6 @@ std::optional<std::string> SwapRecords::save() {
     if (std::ranges::find(needed, entry.path().native()) == needed.end())
       fs::remove(entry.path(), ec);
   }
-  return std::nullopt;
 }
 
 } // namespace switchyard::host

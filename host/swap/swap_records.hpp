@@ -8,6 +8,7 @@
 #include <boost/system/result.hpp>
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,11 +20,6 @@ namespace switchyard::host {
 class Generations;
 class Instance;
 
-/// Why a version cannot be kept: a sentence.
-struct KeepFault {
-  std::string text;
-};
-
 /// So often a version that was swapped in may end the process before it is quarantined.
 inline constexpr std::uint32_t kCrashesMax = 2;
 
@@ -32,7 +28,8 @@ inline constexpr std::uint32_t kCrashesMax = 2;
 [[nodiscard]] bool count_crash(SwapRecord& record, const CrashRecord& crash);
 
 /// What outlives the process of versions that were swapped: `<data_dir>/swapped.json`, and copies
-/// of them in `<data_dir>/kept`. One thread.
+/// of them in `<data_dir>/kept`. What the disk does not take holds for this process all the same:
+/// see unsaved(). One thread.
 class SwapRecords {
 public:
   /// Reads what an earlier process has left. Else a sentence.
@@ -46,19 +43,16 @@ public:
   /// A process before this one has crashed. A sentence about what that leads to, if to anything.
   [[nodiscard]] std::optional<std::string> crashed(const CrashRecord& crash);
 
-  /// The generation that serves is on trial, after `before`; until committed() or taken_back(). A
-  /// sentence when it cannot be kept.
-  [[nodiscard]] boost::system::result<void, KeepFault>
-  flipped(const Generations& plugin, const Instance& before, const HostConfig& host);
+  /// The generation that serves is on trial, after `before`; until committed() or taken_back().
+  void flipped(const Generations& plugin, const Instance& before, const HostConfig& host);
 
   /// It was not good: what was before it is in use again. Returns as committed() what is in the
   /// place of the plugin's library: an upgrade may have exchanged that.
   std::string taken_back(std::string_view plugin);
 
   /// The generation that serves stays, and follows `before` (null: nothing that served). Returns
-  /// what is in the place of the plugin's library now: a path, or "" when plugins.toml holds. A
-  /// sentence when it cannot be kept.
-  [[nodiscard]] boost::system::result<std::string, KeepFault>
+  /// what is in the place of the plugin's library now: a path, or "" when plugins.toml holds.
+  [[nodiscard]] std::string
   committed(const Generations& plugin, const Instance* before, const HostConfig& host);
 
   /// The copy of the version before the one that is in use; empty when none is known.
@@ -73,18 +67,33 @@ public:
   /// What `status` and `plugin why` say of it; empty when there is nothing to say.
   [[nodiscard]] boost::json::object describe(std::string_view plugin) const;
 
+  /// A sentence while the disk lacks something of all this; else empty.
+  [[nodiscard]] const std::string& unsaved() const noexcept { return unsaved_; }
+
+  /// Tries again what is unsaved().
+  void save_again();
+
 private:
+  /// What a copy is made of.
+  struct Original {
+    std::string staged;
+    std::string signature;
+  };
+
   explicit SwapRecords(std::string data_dir) : data_dir_{std::move(data_dir)} {}
 
   /// `configured`: the sha256 of the file that plugins.toml names.
-  boost::system::result<KeptVersion, KeepFault>
-  keep(const Instance& generation, std::string_view configured);
+  KeptVersion keep(const Instance& generation, std::string_view configured);
   [[nodiscard]] std::string plugin_in_place(std::string_view plugin) const;
   [[nodiscard]] std::string source_of(const Instance& generation) const;
-  std::optional<std::string> save();
+  void save();
+  [[nodiscard]] std::optional<std::string> make_copies();
+  void remove_copies_unneeded() const;
 
   std::string data_dir_; ///< absolute
   SwapRecordMap records_;
+  std::map<std::string, Original> owed_; ///< copies that are to be made, by their paths
+  std::string unsaved_;
 };
 
 } // namespace switchyard::host

@@ -74,6 +74,7 @@ struct Swaps::State {
   restart_users(const Generations& provider, const std::function<void(const Refusal&)>& failed);
   void depart(Generations& plugin, Instance& generation);
   void note_forced(const Generations& plugin, const Instance& generation);
+  [[nodiscard]] json::object with_warning(json::object answer) const;
 };
 
 /// One of them, from its begin to its end.
@@ -139,7 +140,8 @@ private:
   Clock::time_point watched_;         ///< when the canary began, or the flip
   ConnectionAccount as_canary_;       ///< what the window does not judge again
   std::chrono::microseconds flip_time_{0};
-  bool hung_ = false; ///< the new one does not return from health()
+  bool has_window_ = false; ///< else it is recorded as committed from the flip on
+  bool hung_ = false;       ///< the new one does not return from health()
   net::steady_timer timer_{*swaps_.around.context};
 };
 
@@ -204,7 +206,7 @@ void Swaps::Swap::happen(SwapEvent event, const Refusal& why) {
   switch (phase_) {
   case SwapPhase::Window: return open_window();
   case SwapPhase::Committed:
-    commit(swaps_.around, plugin_, plugin_.warm());
+    if (has_window_) commit(swaps_.around, plugin_, plugin_.warm());
     if (plugin_.warm() != nullptr && event != SwapEvent::Ending)
       swaps_.depart(plugin_, plugin_.retire());
     return end(why);
@@ -257,6 +259,13 @@ void Swaps::Swap::report_canary() {
 void Swaps::Swap::open_window() {
   const auto watched = plugin_.warm() != nullptr && !exclusive_;
   const auto window = watched ? swaps_.around.config.swap.window : std::chrono::milliseconds{0};
+  // The disk knows it before the operator does.
+  has_window_ = window.count() != 0;
+  if (has_window_) {
+    begin_trial(swaps_.around, plugin_);
+  } else {
+    commit(swaps_.around, plugin_, plugin_.warm());
+  }
   json::object answer{
       {"plugin", plugin_.name()},
       {"generation", generation_},
@@ -268,13 +277,12 @@ void Swaps::Swap::open_window() {
     answer["before"] = {
         {"generation", before->generation()}, {"version", before->manifest()->version}};
   }
-  reply_.end(std::move(answer));
+  reply_.end(swaps_.with_warning(std::move(answer)));
   swaps_.restart_users(plugin_, [self = weak_from_this()](const Refusal& why) {
     if (const auto open = self.lock()) open->happen(SwapEvent::Refused, why);
   });
   if (phase_ != SwapPhase::Window) return;
-  if (window.count() == 0) return happen(SwapEvent::Done);
-  begin_trial(swaps_.around, plugin_);
+  if (!has_window_) return happen(SwapEvent::Done);
   watch(watched_ + window, swaps_.around.config.swap.health_interval);
 }
 
@@ -459,6 +467,12 @@ void Swaps::State::note_forced(const Generations& plugin, const Instance& genera
   outcome->second["left"] = said(generation) + ' ' + generation.forced();
 }
 
+json::object Swaps::State::with_warning(json::object answer) const {
+  if (const auto& unsaved = around.records.unsaved(); !unsaved.empty())
+    answer["warnings"].emplace_array().emplace_back(unsaved);
+  return answer;
+}
+
 Swaps::Swaps(SwapSurroundings surroundings)
     : state_{std::make_unique<State>(State{std::move(surroundings)})} {}
 
@@ -509,11 +523,11 @@ ControlReply Swaps::take_back(const std::string& name) {
   const auto taken_back = kept->generation();
   kept->happen(SwapEvent::TakenBack, refuse(TakenBack, name, {std::to_string(taken_back)}));
   const auto& serving = plugin->serving();
-  return json::object{
-      {"plugin", name},
-      {"generation", serving.generation()},
-      {"version", serving.manifest()->version},
-      {"taken_back", taken_back}};
+  return s.with_warning(
+      {{"plugin", name},
+       {"generation", serving.generation()},
+       {"version", serving.manifest()->version},
+       {"taken_back", taken_back}});
 }
 
 ControlReply Swaps::call_off(const std::string& name) {

@@ -139,6 +139,33 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_holds_while_its_record_cannot_be_written_and_is_recorded_once_it_can(self):
+        process = self.start()
+        in_the_way = self.directory / "data/kept"
+        in_the_way.touch()
+        unsaved = r"the next start may use other versions of plugins than serve now: .*/kept/swapped-\w+\.so cannot be made"
+        self.assertRegex(self.ask("plugin", "swap", "swapped", self.other), "but " + unsaved)
+        self.settled()
+        after = self.plugin()["sha256"]
+        self.assertRegex(self.ask("status"), "but " + unsaved)
+        process.wait_for_line("control: " + unsaved)
+        process.signal(signal.SIGHUP)
+        process.wait_for_line("reloaded .*nothing else has changed")
+        self.assertEqual(self.plugin()["sha256"], after)
+
+        in_the_way.unlink()
+        process.wait_for_line("the next start will use the versions that serve now")
+        self.assertNotIn("but ", self.ask("status"))
+        process.kill()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], after)
+
+        record = self.directory / "data/swapped.json"
+        record.unlink()
+        record.mkdir()
+        self.assertRegex(self.ask("reload", "--discard"), "but the next start may .*swapped.json cannot be written")
+        process.stop()
+
     def test_leaves_a_record_that_is_refused_when_it_is_broken(self):
         process = self.start()
         self.swap(self.other)
