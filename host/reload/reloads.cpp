@@ -228,6 +228,11 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
       named_.push_back(plugin.name);
     } else if (swapped_ == Swapped::Keep) {
       wanted->swapped = plugin.swapped;
+      if (wanted->library == plugin.library) continue;
+      warnings_.push_back(
+          "plugin " + plugin.name +
+          " keeps the version that plugin swap has brought; \"switchyard plugin swap " +
+          plugin.name + "\" takes \"" + wanted->library + '"');
     } else if (swapped_ == Swapped::Ask) {
       asked.push_back(
           next_.file + ':' + std::to_string(wanted->place.line) + ": plugin." + plugin.name +

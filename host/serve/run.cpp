@@ -186,6 +186,9 @@ public:
 
   /// Returns when the server, which has started, has drained, or has had the time to.
   void run() {
+    for (const auto& plugin : server_.plugins().plugins()) {
+      if (plugin->serving().state() == PluginState::Serving) records_->started(plugin->name());
+    }
     const SwapSurroundings plugins{
         context_,
         server_.config(),

@@ -94,11 +94,19 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
            ": remove it, then what plugins.toml says is started";
   }
   opened.records_ = *std::move(records);
+  const auto find_here = [&opened](KeptVersion& version) { // the directory may have moved
+    version.copy = opened.data_dir_ + "/kept/" + fs::path{version.copy}.filename().native();
+  };
+  for (auto& [plugin, record] : opened.records_) {
+    find_here(record.now);
+    if (record.before) find_here(*record.before);
+    if (record.on_trial) find_here(*record.on_trial);
+  }
   return opened;
 }
 
 std::vector<std::string> SwapRecords::overlay(Config& config) {
-  std::vector<std::string> forgotten;
+  std::vector<std::string> sentences;
   for (const auto& plugin : config.plugins)
     static_cast<void>(taken_back(plugin.name)); // the process has ended within the window
   for (auto& plugin : config.plugins) {
@@ -107,20 +115,26 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
     const auto& record = found->second;
     if (in_place(record).empty()) { // what it says of the version before is of another one's
       const auto own = sha256_of(host::source_of(config.host, plugin));
-      if (own && *own != record.now.sha256) discard(plugin.name);
+      if (own && *own != record.now.sha256) unused_.insert(plugin.name);
       continue;
     }
+    const auto about = "plugin " + plugin.name + ": version " + in_use(record).version +
+                       " (sha256 " + short_hash(in_use(record)) + ')';
     if (const auto why = outdated(record, plugin); !why.empty()) {
-      forgotten.push_back(
-          "plugin " + plugin.name + ": version " + in_use(record).version + " (sha256 " +
-          short_hash(in_use(record)) +
-          "), which plugin swap has brought, is not used any more: " + why);
-      discard(plugin.name);
+      sentences.push_back(about + ", which plugin swap has brought, is not used any more: " + why);
+      unused_.insert(plugin.name);
     } else {
+      sentences.push_back(
+          about + " is started in the place of \"" + plugin.library + "\", as " + data_dir_ +
+          "/swapped.json says; \"switchyard plugin swap " + plugin.name + "\" goes back to that");
       plugin.swapped = in_place(record);
     }
   }
-  return forgotten;
+  return sentences;
+}
+
+void SwapRecords::started(std::string_view plugin) {
+  if (unused_.contains(plugin)) discard(plugin);
 }
 
 std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -37,8 +38,12 @@ public:
   open(const std::string& data_dir);
 
   /// Puts what was swapped in, or what was before a version that is quarantined, in the place of
-  /// `config`'s own. What cannot be used any more is forgotten: a sentence each.
+  /// `config`'s own, if it can be used. A sentence for each, whether it is or not.
   [[nodiscard]] std::vector<std::string> overlay(Config& config);
+
+  /// The server has started and `plugin` serves: what overlay() could not use is forgotten. Not
+  /// before, for what kept it from that may have kept the server from starting, and be mended.
+  void started(std::string_view plugin);
 
   /// A process before this one has crashed. A sentence about what that leads to, if to anything.
   [[nodiscard]] std::optional<std::string> crashed(const CrashRecord& crash);
@@ -92,7 +97,8 @@ private:
 
   std::string data_dir_; ///< absolute
   SwapRecordMap records_;
-  std::map<std::string, Original> owed_; ///< copies that are to be made, by their paths
+  std::map<std::string, Original> owed_;      ///< copies that are to be made, by their paths
+  std::set<std::string, std::less<>> unused_; ///< plugins whose records overlay() has left
   std::string unsaved_;
 };
 

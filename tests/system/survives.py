@@ -126,6 +126,34 @@ class Swapped(VersionCase):
         process = self.start()
         process.wait_for_line(r"plugin swap has brought, is not used any more: its copy is not what it was")
         self.assertEqual(self.plugin()["sha256"], before)
+        self.assertNotIn("(swapped)", self.ask("status"))
+        process.stop()
+
+    def test_is_not_lost_by_a_start_that_fails_nor_by_a_move(self):
+        process = self.start()
+        self.swap(self.other)
+        after = self.plugin()["sha256"]
+        process.stop()
+        self.write(sha256="0" * 64)
+        self.assertIn("is not used any more", command("serve", "--config", self.file, expected=1))
+
+        moved = (self.directory / "data").rename(self.directory / "moved")
+        self.socket = moved / "control.sock"
+        self.write(host={"data_dir": moved})
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], after)
+        process.stop()
+
+    def test_is_said_to_stand_in_the_place_of_another_library(self):
+        process = self.start()
+        self.swap(self.other)
+        third = self.another("third.so")
+        self.write(library=third)
+        process.signal(signal.SIGHUP)
+        process.wait_for_line(f'reloaded, but plugin swapped keeps the version that plugin swap has brought; .* takes "{third}"')
+        process.stop()
+        process = self.start()
+        self.assertRegex(process.log, f'plugin swapped: version 1.0.0 .* is started in the place of "{third}"')
         process.stop()
 
     def test_is_left_when_the_file_pins_another(self):
