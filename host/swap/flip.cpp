@@ -127,12 +127,12 @@ OrRefusal<std::chrono::microseconds> flip(const SwapSurroundings& around, Genera
 bool flip_back(const SwapSurroundings& around, Generations& plugin) {
   change_hands_back(plugin);
   const bool followed = !reroute(around); // before anything waits for the disk
-  put_in_place(around, plugin, around.records.taken_back(plugin.name()));
+  revert(around, plugin);
   return followed;
 }
 
-void begin_trial(const SwapSurroundings& around, const Generations& plugin) {
-  around.records.flipped(plugin, *plugin.warm(), around.config.host);
+void revert(const SwapSurroundings& around, Generations& plugin) {
+  put_in_place(around, plugin, around.records.taken_back(plugin.name()));
 }
 
 void commit(const SwapSurroundings& around, Generations& plugin, const Instance* before) {

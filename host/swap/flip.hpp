@@ -34,8 +34,9 @@ flip(const SwapSurroundings& around, Generations& plugin);
 /// may still lead to that one.
 [[nodiscard]] bool flip_back(const SwapSurroundings& around, Generations& plugin);
 
-/// The generation of `plugin` that serves is on trial: a crash from now on is held against it.
-void begin_trial(const SwapSurroundings& around, const Generations& plugin);
+/// The generation of `plugin` that was on trial has not passed: the one that serves stays, for the
+/// next reload and start as well, even if the file that plugins.toml names is the other one's.
+void revert(const SwapSurroundings& around, Generations& plugin);
 
 /// The generation of `plugin` that serves stays, after one that served (null: none did): the next
 /// start knows it.

@@ -28,7 +28,7 @@ struct SwapRecord {
   std::optional<KeptVersion> before;     ///< the last one that was good
   std::uint32_t crashes = 0;             ///< of `now`
   bool quarantined = false;              ///< `now` is not started any more; `before` is
-  std::optional<KeptVersion> on_trial{}; ///< serves, and is in its rollback window
+  std::optional<KeptVersion> on_trial{}; ///< a canary, or in its rollback window
 
   friend bool operator==(const SwapRecord&, const SwapRecord&) = default;
 };

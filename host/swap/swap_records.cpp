@@ -168,12 +168,14 @@ KeptVersion SwapRecords::keep(const Instance& generation, std::string_view confi
   return version;
 }
 
-void SwapRecords::flipped(
-    const Generations& plugin, const Instance& before, const HostConfig& host) {
-  const auto& serving = plugin.serving();
-  if (before.sha256() == serving.sha256()) return;
+void SwapRecords::on_trial(
+    const Generations& plugin,
+    const Instance& fresh,
+    const Instance& before,
+    const HostConfig& host) {
+  if (before.sha256() == fresh.sha256()) return;
   const auto configured = configured_sha256(host, plugin.config());
-  auto trial = keep(serving, configured);
+  auto trial = keep(fresh, configured);
   auto known = records_.find(plugin.name());
   if (known == records_.end() || in_use(known->second).sha256 != before.sha256()) {
     SwapRecord record{.now = keep(before, configured), .before = {}};

@@ -48,8 +48,13 @@ public:
   /// A process before this one has crashed. A sentence about what that leads to, if to anything.
   [[nodiscard]] std::optional<std::string> crashed(const CrashRecord& crash);
 
-  /// The generation that serves is on trial, after `before`; until committed() or taken_back().
-  void flipped(const Generations& plugin, const Instance& before, const HostConfig& host);
+  /// `fresh` gets connections that `before` would have got, and is on trial until committed() or
+  /// taken_back().
+  void on_trial(
+      const Generations& plugin,
+      const Instance& fresh,
+      const Instance& before,
+      const HostConfig& host);
 
   /// It was not good: what was before it is in use again. Returns as committed() what is in the
   /// place of the plugin's library: an upgrade may have exchanged that.

@@ -114,6 +114,7 @@ private:
   OrRefusal<void> judge(bool last);
   [[nodiscard]] json::object line_of(std::string_view phase) const;
   void passed_one(SwapPhase phase);
+  void put_on_trial(const Instance& fresh, const Instance& before);
   void open_canary();
   void report_canary();
   void open_window();
@@ -140,6 +141,7 @@ private:
   Clock::time_point watched_;         ///< when the canary began, or the flip
   ConnectionAccount as_canary_;       ///< what the window does not judge again
   std::chrono::microseconds flip_time_{0};
+  bool on_trial_ = false;   ///< in the records
   bool has_window_ = false; ///< else it is recorded as committed from the flip on
   bool hung_ = false;       ///< the new one does not return from health()
   net::steady_timer timer_{*swaps_.around.context};
@@ -234,8 +236,15 @@ void Swaps::Swap::passed_one(SwapPhase phase) {
   reply_.say(std::move(line));
 }
 
+/// A crash from now on is held against `fresh`.
+void Swaps::Swap::put_on_trial(const Instance& fresh, const Instance& before) {
+  swaps_.around.records.on_trial(plugin_, fresh, before, swaps_.around.config.host);
+  on_trial_ = true;
+}
+
 void Swaps::Swap::open_canary() {
   const auto [share, time] = canary_->terms();
+  put_on_trial(*plugin_.candidate(), plugin_.serving());
   canary_->begin(swaps_.around);
   watched_ = Clock::now();
   auto line = line_of("canary begun");
@@ -262,7 +271,7 @@ void Swaps::Swap::open_window() {
   // The disk knows it before the operator does.
   has_window_ = window.count() != 0;
   if (has_window_) {
-    begin_trial(swaps_.around, plugin_);
+    put_on_trial(plugin_.serving(), *plugin_.warm());
   } else {
     commit(swaps_.around, plugin_, plugin_.warm());
   }
@@ -337,6 +346,7 @@ void Swaps::Swap::fail(SwapEvent event, const Refusal& why) {
     const auto followed = !reroute(swaps_.around);
     if (!keeps(*canary, followed) && event != SwapEvent::Ending) swaps_.depart(plugin_, *canary);
   }
+  if (on_trial_) revert(swaps_.around, plugin_);
   end(withdraw(swaps_.around, plugin_, hand_over_, why));
 }
 

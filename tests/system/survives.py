@@ -4,9 +4,16 @@
 import signal
 import unittest
 
-from server import SANITIZED, command
-from process import settles
+from server import BINARY, SANITIZED, command
+from process import Process, settles
 from versions import VersionCase
+
+
+def begin_canary(case):
+    """Of the file that the configuration names. It gets the next connection."""
+    asks = Process([BINARY, "plugin", "swap", "swapped", "--canary", 1, "--canary-for", "1h", "--socket", case.socket])
+    case.addCleanup(asks.kill)
+    asks.wait_for_line("^canary begun")
 
 
 class Swapped(VersionCase):
@@ -98,6 +105,21 @@ class Swapped(VersionCase):
         seen = len(process.lines)
         process.signal(signal.SIGHUP)
         process.wait_for_line("reloaded .*nothing else has changed", since=seen)
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
+    def test_nor_does_a_canary_that_has_not_passed(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.install(self.other, self.good.name)
+        begin_canary(self)
+        process.signal(signal.SIGHUP)
+        process.wait_for_line("reload waits")
+        self.ask("plugin", "rollback", "swapped")
+        process.wait_for_line("reloaded .*nothing else has changed")
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
         process = self.start()
@@ -269,6 +291,17 @@ class Crashes(VersionCase):
         process = self.start()
         self.assertIn("has crashed 1 time: it is quarantined", process.log)
         self.assertEqual(self.plugin()["sha256"], good)
+        self.assertEqual(self.says(), b"good\n")
+        process.stop()
+
+    def test_of_a_canary_quarantine_it_at_once(self):
+        self.write()
+        process = self.start()
+        self.install(self.bad, self.good.name)
+        begin_canary(self)
+        self.assertEqual(self.crash(process), -signal.SIGILL)
+        process = self.start()
+        self.assertIn("has crashed 1 time: it is quarantined", process.log)
         self.assertEqual(self.says(), b"good\n")
         process.stop()
 
