@@ -204,14 +204,29 @@ SwapRecords::committed(const Generations& plugin, const Instance* before, const 
   const auto& serving = plugin.serving();
   const auto configured = configured_sha256(host, plugin.config());
   if (before != nullptr && before->sha256() == serving.sha256()) {
-    if (serving.sha256() == configured) named(plugin.name());
-    return plugin_in_place(plugin.name());
+    committed_again(serving, configured);
+  } else {
+    SwapRecord record{.now = keep(serving, configured), .before = std::nullopt};
+    if (before != nullptr) record.before = keep(*before, configured);
+    records_[plugin.name()] = std::move(record);
+    save();
   }
-  SwapRecord record{.now = keep(serving, configured), .before = std::nullopt};
-  if (before != nullptr) record.before = keep(*before, configured);
-  records_[plugin.name()] = std::move(record);
-  save();
   return plugin_in_place(plugin.name());
+}
+
+/// The same bytes may have come with another signature, or by name while the file that plugins.toml
+/// names is another by now: then they are to stay. Not so for a user that was restarted.
+void SwapRecords::committed_again(const Instance& serving, std::string_view configured) {
+  const auto& plugin = serving.name();
+  const auto is_configured = serving.sha256() == configured;
+  const auto to_stay = !is_configured && serving.origin().on_command && !serving.origin().copy;
+  if (!to_stay && !records_.contains(plugin)) return;
+  const auto version = keep(serving, configured);
+  auto& record =
+      records_.try_emplace(plugin, SwapRecord{.now = version, .before = {}}).first->second;
+  if (is_configured) return named(plugin);
+  if (to_stay && !record.quarantined) record.now.configured = false;
+  save();
 }
 
 std::string SwapRecords::before(std::string_view plugin) const {

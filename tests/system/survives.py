@@ -126,6 +126,17 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_the_version_that_serves_stays_when_it_is_named_after_an_upgrade(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        held = self.install(self.good, "held.so")
+        self.install(self.other, self.good.name)
+        self.swap(held)
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
     def test_there_is_no_way_back_beyond_an_upgrade(self):
         process = self.start()
         self.install(self.other, self.good.name)

@@ -39,11 +39,32 @@ class Trust(VersionCase):
         self.write(sha256="beef")
         self.assertIn("plugin.swapped.sha256: takes 64 digits", command("check", "--config", self.file, expected=1))
 
-    def test_signatures(self):
+    def trust_a_new_key(self):
         key, trusted = self.directory / "key.pem", self.directory / "trusted.pem"
         subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key], check=True, capture_output=True)
         subprocess.run(["openssl", "pkey", "-in", key, "-pubout", "-out", trusted], check=True, capture_output=True)
         self.write(host={"trusted_keys": [str(trusted)]})
+        return key, trusted
+
+    def sign_all_with_a_new_key(self):
+        key, _ = self.trust_a_new_key()
+        for file in (self.good, self.other):
+            command("plugin", "sign", file, "--key", key)
+
+    def test_a_swapped_version_takes_its_new_signature_along(self):
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        self.swap(self.other)
+        after = self.plugin()["sha256"]
+        self.sign_all_with_a_new_key()
+        self.swap(self.other)
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], after)
+        process.stop()
+
+    def test_signatures(self):
+        key, trusted = self.trust_a_new_key()
         self.assertIn(f"{self.good} is not signed, and host.trusted_keys asks for that", self.refused())
 
         command("plugin", "sign", self.good, "--key", key)
