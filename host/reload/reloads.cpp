@@ -123,6 +123,8 @@ private:
   Fault settle_swapped();
   Fault verify(const PluginConfig& wanted, bool changed);
   std::string why_it_stays(const Generations& known, const PluginConfig& wanted);
+  [[nodiscard]] std::string why_untrusted(const PluginConfig& wanted) const;
+  [[nodiscard]] std::string refusal_of_file(const PluginConfig& wanted) const;
   Fault plan();
   OrRefusal<void> plan_hand_over(Fresh& fresh);
   Fault bring_up(Fresh& fresh);
@@ -256,7 +258,12 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
       return std::nullopt;
     }
     const auto found = sha256_of(source_of(next_.host, wanted));
-    if (found == serving.sha256()) return std::nullopt;
+    if (found == serving.sha256()) {
+      if (const auto why = why_untrusted(wanted); !why.empty())
+        warnings_.push_back(
+            "plugin " + wanted.name + " serves on, and the next start will not take it: " + why);
+      return std::nullopt;
+    }
     if (const auto why = why_it_stays(*known, wanted); !why.empty()) {
       warnings_.push_back(
           "plugin " + wanted.name + " stays, although its file is another now: " + why);
@@ -294,9 +301,18 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
   const auto* serving = known.serving().manifest();
   if (serving != nullptr && serving->exclusive) return "plugin swap takes it, or a restart";
   if (const auto refusal = reloads_.around.swaps.not_now(wanted.name)) return refusal->text;
-  const auto place = next_.file + ':' + std::to_string(wanted.place.line);
-  const auto refusal = refusal_of({wanted.name, source_of(next_.host, wanted), place}, wanted);
+  const auto refusal = refusal_of_file(wanted);
   return refusal.empty() ? refusal : refusal + "; restart the server for it";
+}
+
+/// The files of the keys may hold others by now, under the same names. Empty: it is trusted.
+std::string Reloads::Reload::why_untrusted(const PluginConfig& wanted) const {
+  return wanted.trusted_keys.empty() ? std::string{} : refusal_of_file(wanted);
+}
+
+std::string Reloads::Reload::refusal_of_file(const PluginConfig& wanted) const {
+  const auto place = next_.file + ':' + std::to_string(wanted.place.line);
+  return refusal_of({wanted.name, source_of(next_.host, wanted), place}, wanted);
 }
 
 /// Their place among each other and in the process.

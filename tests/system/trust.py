@@ -63,6 +63,14 @@ class Trust(VersionCase):
         self.assertEqual(self.plugin()["sha256"], after)
         process.stop()
 
+    def test_a_reload_tells_of_a_key_that_was_exchanged(self):
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        self.assertNotIn("but ", self.ask("reload"))
+        self.trust_a_new_key()
+        self.assertRegex(self.ask("reload"), "but plugin swapped serves on, and the next start will not take it: .* is not what any key")
+        process.stop()
+
     def test_signatures(self):
         key, trusted = self.trust_a_new_key()
         self.assertIn(f"{self.good} is not signed, and host.trusted_keys asks for that", self.refused())
