@@ -369,6 +369,10 @@ void StandIn::restart() {
 /// From now on connections go to the process.
 void StandIn::serve_now() {
   active_ = true;
+  {
+    const std::lock_guard lock{mutex_};
+    standing_.serves = true;
+  }
   auto channels = process_.take_lanes();
   for (std::size_t at = 0; at < channels.size(); ++at) {
     on_lane(at, [channel = std::move(channels[at])](Lane& lane) mutable {
@@ -413,6 +417,7 @@ void StandIn::stop(Clock::time_point until) {
     process_.see_out(until);
     const std::lock_guard lock{mutex_};
     standing_.process = 0;
+    standing_.serves = false;
   }
   on_each_lane([](Lane& lane) { lane.close(); });
   {
@@ -431,6 +436,7 @@ std::string StandIn::bury(std::string why) {
   {
     const std::lock_guard lock{mutex_};
     standing_.process = 0;
+    standing_.serves = false;
     standing_.last_end = why;
   }
   log(SY_LOG_ERROR,

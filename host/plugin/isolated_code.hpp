@@ -29,6 +29,7 @@ struct IsolatedStanding {
   pid_t process = 0;          ///< 0: there is none now
   std::uint64_t restarts = 0; ///< since it was active
   std::string last_end;       ///< how the last one ended by itself, a clause; empty: none has
+  bool serves = false;        ///< there is one, and it has been activated
 };
 
 /// What the stand-in of an isolated plugin may take beyond limits.control_timeout.

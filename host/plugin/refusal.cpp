@@ -250,6 +250,14 @@ constexpr std::array kSentences{
         "hundred"},
     Sentence{NotRestarted, "plugin {}, which is restarted with it, was not: {}"},
     Sentence{TakenBack, "generation {} was taken back"},
+    Sentence{
+        TakenBackAlready,
+        "generation {} has been taken back already, and version {} serves: nothing was done; the "
+        "same command once more goes back further"},
+    Sentence{
+        NothingSoundBehind,
+        "is not taken back: the process of generation {} has ended ({}) and is not back: try "
+        "again, or swap to another version"},
     Sentence{ServerEnds, "is not swapped: the server stops"},
     Sentence{
         ReloadUnderWay,

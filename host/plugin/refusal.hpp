@@ -108,6 +108,8 @@ enum class RefusalCode : std::uint8_t {
   TooManyErrors,
   NotRestarted,
   TakenBack,
+  TakenBackAlready,
+  NothingSoundBehind,
   ServerEnds,
   ReloadUnderWay,
   ReloadExclusive,

@@ -135,8 +135,10 @@ void revert(const SwapSurroundings& around, Generations& plugin) {
   put_in_place(around, plugin, around.records.taken_back(plugin.name()));
 }
 
-void commit(const SwapSurroundings& around, Generations& plugin, const Instance* before) {
-  put_in_place(around, plugin, around.records.committed(plugin, before, around.config.host));
+void commit(
+    const SwapSurroundings& around, Generations& plugin, const Instance* before, bool rolled_back) {
+  put_in_place(
+      around, plugin, around.records.committed(plugin, before, around.config.host, rolled_back));
 }
 
 } // namespace switchyard::host

@@ -39,7 +39,11 @@ flip(const SwapSurroundings& around, Generations& plugin);
 void revert(const SwapSurroundings& around, Generations& plugin);
 
 /// The generation of `plugin` that serves stays, after one that served (null: none did): the next
-/// start knows it.
-void commit(const SwapSurroundings& around, Generations& plugin, const Instance* before);
+/// start knows it, and whether the operator has `rolled_back` from that one.
+void commit(
+    const SwapSurroundings& around,
+    Generations& plugin,
+    const Instance* before,
+    bool rolled_back = false);
 
 } // namespace switchyard::host

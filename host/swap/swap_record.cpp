@@ -57,6 +57,7 @@ std::string to_text(const SwapRecordMap& records) {
         {"quarantined", record.quarantined}};
     if (record.before) object["before"] = to_json(*record.before);
     if (record.on_trial) object["on_trial"] = to_json(*record.on_trial);
+    if (record.rolled_back) object["rolled_back"] = true;
     plugins[plugin] = std::move(object);
   }
   return json::serialize(json::object{{"plugins", std::move(plugins)}}) + '\n';
@@ -83,6 +84,7 @@ boost::system::result<SwapRecordMap, std::string> parse_swap_records(std::string
     record.crashes = static_cast<std::uint32_t>(crashes->get_int64());
     record.before = read_version(object, "before");
     record.on_trial = read_version(object, "on_trial");
+    static_cast<void>(read(object, "rolled_back", record.rolled_back)); // when it is there
     if (record.quarantined && !record.before) return wrong;
     records.emplace(name, std::move(record));
   }

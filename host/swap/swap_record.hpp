@@ -25,10 +25,11 @@ struct KeptVersion {
 /// What is remembered of one plugin that has been swapped.
 struct SwapRecord {
   KeptVersion now;
-  std::optional<KeptVersion> before;     ///< the last one that was good
+  std::optional<KeptVersion> before;     ///< the one that served before it
   std::uint32_t crashes = 0;             ///< of `now`
   bool quarantined = false;              ///< `now` is not started any more; `before` is
   std::optional<KeptVersion> on_trial{}; ///< a canary, or in its rollback window
+  bool rolled_back = false; ///< the operator has left `before` for `now`: no crash leads back there
 
   friend bool operator==(const SwapRecord&, const SwapRecord&) = default;
 };

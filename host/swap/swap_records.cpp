@@ -73,7 +73,7 @@ bool count_crash(SwapRecord& record, const CrashRecord& crash) {
   }
   if (record.quarantined || record.now.sha256 != crash.sha256) return false;
   ++record.crashes;
-  record.quarantined = record.crashes >= kCrashesMax && record.before.has_value();
+  record.quarantined = record.crashes >= kCrashesMax && record.before && !record.rolled_back;
   return record.quarantined;
 }
 
@@ -199,14 +199,15 @@ std::string SwapRecords::taken_back(std::string_view plugin) {
   return plugin_in_place(plugin);
 }
 
-std::string
-SwapRecords::committed(const Generations& plugin, const Instance* before, const HostConfig& host) {
+std::string SwapRecords::committed(
+    const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back) {
   const auto& serving = plugin.serving();
   const auto configured = configured_sha256(host, plugin.config());
   if (before != nullptr && before->sha256() == serving.sha256()) {
     committed_again(serving, configured);
   } else {
-    SwapRecord record{.now = keep(serving, configured), .before = std::nullopt};
+    SwapRecord record{
+        .now = keep(serving, configured), .before = std::nullopt, .rolled_back = rolled_back};
     if (before != nullptr) record.before = keep(*before, configured);
     records_[plugin.name()] = std::move(record);
     save();
@@ -278,9 +279,9 @@ std::string SwapRecords::plugin_in_place(std::string_view plugin) const {
 std::string SwapRecords::source_of(const Instance& generation) const {
   const auto found = records_.find(generation.name());
   if (found != records_.end()) {
-    const auto& [now, before, crashes, quarantined, on_trial] = found->second;
-    if (now.sha256 == generation.sha256()) return now.source;
-    for (const auto* other : {&before, &on_trial}) {
+    const auto& record = found->second;
+    if (record.now.sha256 == generation.sha256()) return record.now.source;
+    for (const auto* other : {&record.before, &record.on_trial}) {
       if (*other && (*other)->sha256 == generation.sha256()) return (*other)->source;
     }
   }

@@ -60,10 +60,11 @@ public:
   /// place of the plugin's library: an upgrade may have exchanged that.
   std::string taken_back(std::string_view plugin);
 
-  /// The generation that serves stays, and follows `before` (null: nothing that served). Returns
-  /// what is in the place of the plugin's library now: a path, or "" when plugins.toml holds.
-  [[nodiscard]] std::string
-  committed(const Generations& plugin, const Instance* before, const HostConfig& host);
+  /// The generation that serves stays, and follows `before` (null: nothing that served), from which
+  /// the operator may have `rolled_back`. Returns what is in the place of the plugin's library now:
+  /// a path, or "" when plugins.toml holds.
+  [[nodiscard]] std::string committed(
+      const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back);
 
   /// The copy of the version before the one that is in use; empty when none is known.
   [[nodiscard]] std::string before(std::string_view plugin) const;

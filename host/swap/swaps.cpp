@@ -59,7 +59,9 @@ struct Swaps::State {
   SwapSurroundings around;
   std::map<const Generations*, std::shared_ptr<Swap>> current{};
   std::map<const Generations*, json::object> outcomes{};
-  bool held = false;                                                  ///< by a reload
+  std::map<const Generations*, std::uint32_t>
+      undone{};      ///< generations that had clients and were taken back unasked
+  bool held = false; ///< by a reload
   std::shared_ptr<const int> wanted = std::make_shared<const int>(0); ///< null: the server ends
 
   [[nodiscard]] SwapStanding standing(const Generations& plugin) const;
@@ -100,6 +102,9 @@ public:
 
   [[nodiscard]] const ControlReply& reply() const noexcept { return reply_; }
 
+  /// The operator goes back with it, for good: it has no window. Before its first step.
+  void be_rollback() noexcept { rollback_ = true; }
+
   void begin() {
     net::post(*swaps_.around.context, [self = shared_from_this()] { self->step(); });
   }
@@ -135,6 +140,7 @@ private:
   Clock::time_point begun_ = Clock::now(); ///< the phase
   HandOver hand_over_{plugin_};
   bool exclusive_ = false;
+  bool rollback_ = false;
   std::chrono::microseconds pause_{0}; ///< in which nobody served
   std::optional<Canary> canary_;
   Clock::duration::rep reported_ = 0; ///< parts of its time
@@ -204,6 +210,7 @@ void Swaps::Swap::happen(SwapEvent event, const Refusal& why) {
   if (!next) return;
   const auto before = std::exchange(phase_, *next);
   if (event == SwapEvent::Done && before <= SwapPhase::Flip) passed_one(before);
+  if (event == SwapEvent::Refused && on_trial_) swaps_.undone[&plugin_] = generation_;
   timer_.cancel();
   switch (phase_) {
   case SwapPhase::Window: return open_window();
@@ -266,14 +273,14 @@ void Swaps::Swap::report_canary() {
 }
 
 void Swaps::Swap::open_window() {
-  const auto watched = plugin_.warm() != nullptr && !exclusive_;
+  const auto watched = plugin_.warm() != nullptr && !exclusive_ && !rollback_;
   const auto window = watched ? swaps_.around.config.swap.window : std::chrono::milliseconds{0};
   // The disk knows it before the operator does.
   has_window_ = window.count() != 0;
   if (has_window_) {
     put_on_trial(plugin_.serving(), *plugin_.warm());
   } else {
-    commit(swaps_.around, plugin_, plugin_.warm());
+    commit(swaps_.around, plugin_, plugin_.warm(), rollback_);
   }
   json::object answer{
       {"plugin", plugin_.name()},
@@ -314,9 +321,9 @@ void Swaps::Swap::watch(Clock::time_point over, Clock::duration interval) {
 OrRefusal<void> Swaps::Swap::judge(bool last) {
   auto& fresh = in_canary() ? *plugin_.candidate() : plugin_.serving();
   const auto number = std::to_string(generation_);
-  const auto time = std::to_string(since<std::chrono::milliseconds>(watched_)) + " ms";
   const auto* event = in_canary() ? "the start of its canary" : "the flip";
   const auto well = fresh.health(); // its process may have ended, and be found so only now
+  const auto time = std::to_string(since<std::chrono::milliseconds>(watched_)) + " ms";
   if (const auto process = fresh.isolated(); process && !process->last_end.empty())
     return refuse(ProcessEnded, plugin_.name(), {number, time, event, process->last_end});
   if (!well) {
@@ -440,6 +447,7 @@ std::shared_ptr<Swaps::Swap> Swaps::State::begin(
   }
   auto begun = std::make_shared<Swap>(*this, plugin, std::move(origin), canary, std::move(failed));
   current[&plugin] = begun;
+  undone.erase(&plugin);
   begun->begin();
   return begun;
 }
@@ -524,10 +532,13 @@ ControlReply Swaps::take_back(const std::string& name) {
   if (plugin == nullptr) return no_such(name);
   const auto open = s.current.find(plugin);
   if (open == s.current.end() ||
-      (open->second->phase() != SwapPhase::Window && !open->second->in_canary())) {
-    if (const auto before = s.around.records.before(name); !before.empty())
-      return swap(name, before);
-    return failure(refuse(NothingToTakeBack, name, {}).text);
+      (open->second->phase() != SwapPhase::Window && !open->second->in_canary()))
+    return go_back(*plugin);
+  if (const auto* warm = plugin->warm(); warm != nullptr) {
+    if (const auto process = warm->isolated(); process && !process->serves) {
+      const auto number = std::to_string(warm->generation());
+      return failure(refuse(NothingSoundBehind, name, {number, process->last_end}).text);
+    }
   }
   const auto kept = open->second;
   const auto taken_back = kept->generation();
@@ -538,6 +549,24 @@ ControlReply Swaps::take_back(const std::string& name) {
        {"generation", serving.generation()},
        {"version", serving.manifest()->version},
        {"taken_back", taken_back}});
+}
+
+/// To the version that is kept as the one before.
+ControlReply Swaps::go_back(const Generations& plugin) {
+  auto& s = *state_;
+  const auto& name = plugin.name();
+  const auto before = s.around.records.before(name);
+  if (before.empty()) return failure(refuse(NothingToTakeBack, name, {}).text);
+  // Who has seen that one go wrong may not have seen it leave.
+  if (const auto undone = s.undone.extract(&plugin);
+      undone && plugin.serving().manifest() != nullptr) {
+    const auto number = std::to_string(undone.mapped());
+    return failure(
+        refuse(TakenBackAlready, name, {number, plugin.serving().manifest()->version}).text);
+  }
+  auto reply = swap(name, before);
+  if (!reply.ended()) s.current.at(&plugin)->be_rollback();
+  return reply;
 }
 
 ControlReply Swaps::call_off(const std::string& name) {
@@ -584,6 +613,7 @@ void Swaps::restart_users(const Generations& provider) {
 
 void Swaps::forget(const Generations& plugin) {
   state_->outcomes.erase(&plugin);
+  state_->undone.erase(&plugin);
 }
 
 void Swaps::end() {

@@ -344,6 +344,18 @@ class Versions(VersionCase):
         self.assertRegex(last["why"], r"^plugin swapped: the process of generation 2 had ended \d+ ms after the flip: signal 9 \(Killed\)$")
         process.stop()
 
+    def test_no_rollback_goes_to_a_process_that_is_not_there(self):
+        self.write(swap={"window": "60s"})
+        process = self.start()
+        old = self.plugin()
+        self.ask("plugin", "swap", "swapped", self.another("next.so"))
+        os.unlink(old["staged"])
+        os.kill(old["process"]["pid"], signal.SIGKILL)
+        self.assertTrue(settles(lambda: "is missing" in self.plugin()["generations"][1]["process"]["last_end"]))
+        self.assertIn("the process of generation 1 has ended", self.ask("plugin", "rollback", "swapped", expected=1))
+        self.assertEqual(self.says(), b"good\n")
+        process.stop()
+
     def test_what_is_refused_leaves_the_old_process_serving(self):
         self.write(limits={"control_timeout": "1s"}, swap={"trial_timeout": "1s"})
         process = self.start()

@@ -17,6 +17,8 @@ def begin_canary(case):
 
 
 class Swapped(VersionCase):
+    INSTALLED = ("swapped_good", "swapped_turns_bad")
+
     def setUp(self):
         super().setUp()
         self.other = self.another("other.so")
@@ -135,6 +137,22 @@ class Swapped(VersionCase):
         process.stop()
         process = self.start()
         self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
+    def test_a_rollback_that_comes_after_the_servers_own_goes_no_further_at_first(self):
+        process = self.start()
+        first = self.plugin()["sha256"]
+        self.swap(self.other)
+        second = self.plugin()["sha256"]
+        self.window = "60s"
+        self.write()
+        self.ask("reload", "--keep")
+        self.ask("plugin", "swap", "swapped", self.directory / "swapped_turns_bad.so")
+        process.wait_for_line("swap rolled back")
+        self.assertIn("generation 3 has been taken back already", self.ask("plugin", "rollback", "swapped", expected=1))
+        self.assertEqual(self.plugin()["sha256"], second)
+        self.ask("plugin", "rollback", "swapped")
+        self.assertEqual(self.plugin()["sha256"], first)
         process.stop()
 
     def test_there_is_no_way_back_beyond_an_upgrade(self):
@@ -314,6 +332,20 @@ class Crashes(VersionCase):
         process = self.start()
         self.assertIn("has crashed 1 time: it is quarantined", process.log)
         self.assertEqual(self.says(), b"good\n")
+        process.stop()
+
+    def test_do_not_lead_back_to_what_the_operator_has_left(self):
+        self.write(library=self.bad)
+        process = self.start()
+        self.swap(self.good)
+        self.window = "60s"
+        self.write(library=self.bad)
+        self.ask("reload", "--keep")
+        self.assertNotIn("rollback is possible", self.ask("plugin", "rollback", "swapped"))
+        for _ in range(3):
+            self.assertEqual(self.crash(process), -signal.SIGILL)
+            process = self.start()
+            self.assertNotIn("quarantined", process.log)
         process.stop()
 
     def test_on_the_control_thread_are_told_and_counted_too(self):

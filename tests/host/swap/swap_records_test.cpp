@@ -22,6 +22,7 @@ SwapRecord swapped() {
 TEST(SwapRecords, AreReadAsTheyWereWritten) {
   SwapRecordMap records{
       {"a", swapped()},
+      {"c", {.now = swapped().now, .before = swapped().before, .rolled_back = true}},
       {"b", {.now = swapped().now, .before = {}, .crashes = 1, .on_trial = swapped().before}}};
   const auto read = parse_swap_records(to_text(records));
   ASSERT_TRUE(read) << read.error();
