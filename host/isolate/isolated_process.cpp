@@ -62,7 +62,7 @@ IsolatedProcess::start(const std::string& request, std::size_t loops, Clock::tim
   output_ = std::move(output.reader);
   output_line_.clear();
   started_ = Clock::now();
-  faulty_ = false;
+  fault_ = nullptr;
   closed_ = false;
   lanes_.clear();
   for (std::size_t loop = 0; loop < loops; ++loop) {
@@ -96,7 +96,7 @@ IsolatedProcess::exchange(const Call& call, Clock::time_point until) {
     const auto some = ::poll(streams.data(), streams.size(), milliseconds_until(until));
     if (auto answer = hear()) return *std::move(answer);
     read_output();
-    if (faulty_) return std::string{};
+    if (fault_ != nullptr) return std::string{};
     if (has_ended()) {
       // Told to stop, it answers and ends: both may have happened since it was heard.
       if (auto last = hear()) return *std::move(last);
@@ -115,9 +115,9 @@ bool IsolatedProcess::wait(int wake, std::optional<Clock::time_point> until) {
        {here(child_.ended()), POLLIN, 0}}};
   ::poll(streams.data(), streams.size(), until ? milliseconds_until(*until) : -1);
   if (!running()) return true;
-  if (hear()) faulty_ = true; // nobody has asked
+  if (hear()) accuse(); // nobody has asked
   read_output();
-  return !faulty_ && !has_ended();
+  return fault_ == nullptr && !has_ended();
 }
 
 void IsolatedProcess::see_out(Clock::time_point until) {
@@ -134,7 +134,7 @@ std::string IsolatedProcess::end(std::string why) {
   const auto status = child_.end();
   if (by_itself) return ending(status);
   if (!why.empty()) return why;
-  return faulty_ ? "a message that is none" : "the end of its channel";
+  return fault_ != nullptr ? fault_.load() : "the end of its channel";
 }
 
 /// Takes what it has sent, or some of it when there is no end to that. An answer, when one was
@@ -142,7 +142,7 @@ std::string IsolatedProcess::end(std::string why) {
 std::optional<Answer> IsolatedProcess::hear() {
   for (int taken = 0; taken < kHeardAtOnce; ++taken) {
     const auto received = control_.receive();
-    if (received.heard == Channel::Heard::Fault) faulty_ = true;
+    if (received.heard == Channel::Heard::Fault) accuse();
     if (received.heard == Channel::Heard::End) closed_ = true;
     if (received.heard != Channel::Heard::Whole) return std::nullopt;
     if (const auto* line = std::get_if<LogLine>(&received.message)) {
@@ -154,7 +154,7 @@ std::optional<Answer> IsolatedProcess::hear() {
     } else if (const auto* answer = std::get_if<Answer>(&received.message)) {
       return *answer;
     } else {
-      faulty_ = true;
+      accuse();
       return std::nullopt;
     }
   }

@@ -51,9 +51,9 @@ public:
   /// Ends it, or what is left of it. How it has ended: by itself, or `why` it was made to.
   std::string end(std::string why = {});
 
-  /// Says that it has broken the rules on another channel: it is to be ended. Any thread; `wake`
-  /// follows.
-  void accuse() noexcept { faulty_ = true; }
+  /// Says that it has broken the rules on another channel: it is to be ended for `what`, a literal.
+  /// Any thread; `wake` follows.
+  void accuse(const char* what = "a message that is none") noexcept { fault_ = what; }
 
   /// Our ends of the channels of its loops. Once.
   [[nodiscard]] std::vector<Channel> take_lanes() { return std::exchange(lanes_, {}); }
@@ -77,9 +77,9 @@ private:
   const IsolatedEvents events_;
   ChildProcess child_;
   Channel control_;
-  bool closed_ = false;             ///< the other end of control_
-  std::atomic<bool> faulty_{false}; ///< it has sent what it must not
-  FileDescriptor output_;           ///< what the plugin writes by itself
+  bool closed_ = false;                     ///< the other end of control_
+  std::atomic<const char*> fault_{nullptr}; ///< of which it is accused
+  FileDescriptor output_;                   ///< what the plugin writes by itself
   std::string output_line_;
   std::vector<Channel> lanes_;
   Clock::time_point started_;

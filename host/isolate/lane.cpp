@@ -19,6 +19,10 @@ constexpr std::uint64_t kLinger = 60'000'000'000;
 /// Before that the host sets no limit to what a plugin serves.
 constexpr std::uint64_t kNoLimit = INT64_MAX / 2;
 
+/// In how many parts the time is waited out after which a process is stuck: a machine that was
+/// paused as a whole uses up one.
+constexpr int kLooks = 4;
+
 std::string text(sy_string from) {
   return {from.data == nullptr ? "" : from.data, from.size};
 }
@@ -46,12 +50,15 @@ Lane::Lane(
     ConnectionOwner& owner,
     InstanceServices& services,
     std::chrono::milliseconds patience,
-    std::function<void()> fault)
+    std::chrono::milliseconds stuck_after,
+    std::function<void(Fault)> fault)
     : owner_{owner},
       services_{services},
       patience_{patience},
+      stuck_after_{stuck_after},
       fault_{std::move(fault)},
-      patience_over_{owner.loop().executor()} {}
+      patience_over_{owner.loop().executor()},
+      look_{owner.loop().executor()} {}
 
 void Lane::open(Channel channel) {
   channel_.emplace(std::move(channel));
@@ -62,7 +69,7 @@ void Lane::open(Channel channel) {
   if (duplicate >= 0) readable_->assign(duplicate, error);
   if (duplicate < 0 || error) {
     if (duplicate >= 0) ::close(duplicate);
-    fault_();
+    fault_(Fault::Nonsense);
     return;
   }
   ++opened_;
@@ -75,6 +82,8 @@ void Lane::cut(CloseReason reason) {
   if (channel_) static_cast<void>(hear()); // what it has said of connections before its end
   channel_.reset();
   readable_.reset();
+  look_.cancel();
+  watching_ = false;
   carried_out_ = nullptr; // whoever cuts says so
   for (auto& [id, holdings] : std::exchange(passed_, {})) {
     if (reason == CloseReason::Internal) count_error(services_, id);
@@ -133,6 +142,7 @@ void Lane::send_waiting() {
     }
     sent_.push_back(std::move(waiting_.front()));
     waiting_.pop_front();
+    if (!std::exchange(watching_, true)) watch(kLooks);
   }
 }
 
@@ -191,7 +201,7 @@ void Lane::ended(const PassedEnded& ended) {
 
 void Lane::when_carried(std::function<void()> done) {
   // The process may have taken some of which this has not heard.
-  if (channel_ && hear() == Channel::Heard::Fault) fault_();
+  if (channel_ && hear() == Channel::Heard::Fault) fault_(Fault::Nonsense);
   if (carried_.empty()) return done();
   carried_out_ = std::move(done);
 }
@@ -214,6 +224,21 @@ void Lane::expire() {
   });
 }
 
+/// Until all that was sent has been taken.
+void Lane::watch(int looks_left) {
+  moved_ = false;
+  look_.expires_after(stuck_after_ / kLooks);
+  look_.async_wait([self = shared_from_this(), opened = opened_, looks_left](
+                       boost::system::error_code cancelled) {
+    if (cancelled || self->opened_ != opened || !self->channel_) return;
+    self->watching_ = !self->sent_.empty();
+    if (!self->watching_) return;
+    const auto left = self->moved_ ? kLooks : looks_left - 1;
+    if (left == 0) return self->fault_(Fault::Stuck);
+    self->watch(left);
+  });
+}
+
 void Lane::listen() {
   readable_->async_wait(
       Descriptor::wait_read,
@@ -221,7 +246,7 @@ void Lane::listen() {
         if (error || self->opened_ != opened || !self->channel_) return;
         switch (self->hear()) {
         case Channel::Heard::Nothing: return self->listen();
-        case Channel::Heard::Fault: return self->fault_();
+        case Channel::Heard::Fault: return self->fault_(Fault::Nonsense);
         default: return; // the process has gone, which is told elsewhere
         }
       });
@@ -237,6 +262,7 @@ Channel::Heard Lane::hear() {
     } else if (std::holds_alternative<Taken>(received.message) && !sent_.empty()) {
       auto first = std::move(sent_.front());
       sent_.pop_front();
+      moved_ = true;
       taken(std::move(first));
     } else {
       return Channel::Heard::Fault;

@@ -31,13 +31,20 @@ public:
   /// How many wait at most.
   static constexpr std::size_t kWaitingMax = 1'024;
 
-  /// `services`, of the instance, and `owner` outlive it. A connection waits for `patience` at
-  /// most. `fault` is told of what the process sends that it must not.
+  /// What a process is ended for.
+  enum class Fault : std::uint8_t {
+    Nonsense, ///< it has sent what it must not
+    Stuck,    ///< it takes no connection
+  };
+
+  /// `services`, of the instance, and `owner` outlive it. A connection waits for a process for
+  /// `patience` at most, and a process that takes none for `stuck_after` is at `fault`.
   Lane(
       ConnectionOwner& owner,
       InstanceServices& services,
       std::chrono::milliseconds patience,
-      std::function<void()> fault);
+      std::chrono::milliseconds stuck_after,
+      std::function<void(Fault)> fault);
 
   /// A process is there, at the other end of `channel`: those that wait go first.
   void open(Channel channel);
@@ -84,6 +91,7 @@ private:
   void ended(const PassedEnded& ended);
   void refuse(Connection& connection);
   void expire();
+  void watch(int looks_left);
   void listen();
   [[nodiscard]] Channel::Heard hear();
   void cut(CloseReason reason);
@@ -91,7 +99,8 @@ private:
   ConnectionOwner& owner_;
   InstanceServices& services_;
   const std::chrono::milliseconds patience_;
-  const std::function<void()> fault_;
+  const std::chrono::milliseconds stuck_after_;
+  const std::function<void(Fault)> fault_;
   std::optional<Channel> channel_;       ///< none: no process
   std::unique_ptr<Descriptor> readable_; ///< the same socket, for the reactor
   std::uint64_t opened_ = 0;             ///< counts the processes
@@ -99,6 +108,9 @@ private:
   std::deque<Waiting> waiting_;
   std::deque<Waiting> sent_; ///< and not taken yet: were the process to end now, they would wait
   Timer patience_over_;
+  Timer look_;
+  bool watching_ = false;                                          ///< whether `sent_` moves
+  bool moved_ = false;                                             ///< since the last look
   std::unordered_map<std::uint64_t, Connection::Holdings> passed_; ///< by id
   std::unordered_map<std::uint64_t, std::unique_ptr<Carried>> carried_;
   std::function<void()> carried_out_; ///< who waits for the end of all of them

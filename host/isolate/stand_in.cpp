@@ -184,13 +184,17 @@ sy_status StandIn::init(const sy_host* host, sy_string settings, sy_error* error
     ++request.log_level;
   request.config.host.loops = static_cast<std::uint32_t>(around_.loops.size());
   request_ = to_text(request);
-  for (auto* owner : around_.loops) {
-    lanes_.push_back(
-        std::make_shared<Lane>(*owner, *services_, around_.config.limits.restart_wait, [this] {
-          process_.accuse();
-          ::eventfd_write(wake_.get(), 1);
-        }));
-  }
+  const auto accuse = [this](Lane::Fault fault) {
+    if (fault == Lane::Fault::Stuck) {
+      process_.accuse("a loop that took no connection for limits.control_timeout");
+    } else {
+      process_.accuse();
+    }
+    ::eventfd_write(wake_.get(), 1);
+  };
+  const auto patience = around_.config.limits.restart_wait;
+  for (auto* owner : around_.loops)
+    lanes_.push_back(std::make_shared<Lane>(*owner, *services_, patience, limit_, accuse));
   {
     const SignalsBlocked blocked;
     try {
@@ -219,7 +223,9 @@ sy_status StandIn::drain(std::uint64_t deadline, sy_drain_done done, void* conte
     drain_done_ = done;
     drain_context_ = context;
   }
-  return ask({Function::Drain, deadline}, nullptr);
+  const auto status = ask({Function::Drain, deadline}, nullptr);
+  const std::lock_guard lock{mutex_};
+  return drain_done_ == nullptr ? SY_OK : status; // a process that has ended has drained
 }
 
 /// Has the thread carry `call` out, and waits for that.

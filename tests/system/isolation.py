@@ -417,6 +417,17 @@ class Versions(VersionCase):
             self.assertEqual(wire.read_to_end(connection), b"good\n", "nobody had taken it")
         process.stop()
 
+    def test_one_that_takes_nothing_is_started_again(self):
+        self.write(limits={"control_timeout": "4s" if SANITIZED else "2s", "restart_wait": "60s"})
+        process = self.start()
+        pid = self.plugin()["process"]["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        self.assertTrue(settles(lambda: stopped(pid)))
+        self.assertEqual(self.says(), b"good\n")
+        self.assertEqual(self.plugin()["process"]["last_end"], "a loop that took no connection for limits.control_timeout")
+        self.assertEqual(self.plugin()["errors"], 0)
+        process.stop()
+
 
 class Refused(VersionCase):
     INSTALLED = ("swapped_good", "answerer", "exclusive_good")

@@ -76,14 +76,21 @@ protected:
     EXPECT_EQ(::read(client.get(), &byte, 1), 0);
   }
 
+  std::optional<Lane::Fault> fault() {
+    auto told = fault_.get_future();
+    if (told.wait_for(std::chrono::milliseconds{kLimitMs}) != std::future_status::ready)
+      return std::nullopt;
+    return told.get();
+  }
+
   LoopFixture loop_;
   Services services_{
       {[](std::string_view, sy_log_level, std::string_view) {}, [](sy_log_level) { return false; }},
       0ms};
   InstanceServices instance_{services_, {}, "echo", {}};
-  std::promise<void> fault_;
-  std::shared_ptr<Lane> lane_ =
-      std::make_shared<Lane>(loop_.owner(), instance_, 1h, [this] { fault_.set_value(); });
+  std::promise<Lane::Fault> fault_;
+  std::shared_ptr<Lane> lane_ = std::make_shared<Lane>(
+      loop_.owner(), instance_, 1h, 1h, [this](Lane::Fault fault) { fault_.set_value(fault); });
 };
 
 TEST_F(LaneTest, PassesASocketAndKeepsItsPlace) {
@@ -168,7 +175,9 @@ TEST_F(LaneTest, HearsWhatAProcessSaidBeforeItsEnd) {
 }
 
 TEST_F(LaneTest, RefusesWhatHasWaitedForTooLong) {
-  loop_.run([this] { lane_ = std::make_shared<Lane>(loop_.owner(), instance_, 0ms, [] {}); });
+  loop_.run([this] {
+    lane_ = std::make_shared<Lane>(loop_.owner(), instance_, 0ms, 1h, [](Lane::Fault) {});
+  });
   const auto client = arrive();
   expect_end(client);
   EXPECT_EQ(loop_.run([this] { return loop_.closed(CloseReason::Refused); }), 1U);
@@ -197,8 +206,17 @@ TEST_F(LaneTest, SendsOnOnceTheProcessReadsAgain) {
 TEST_F(LaneTest, TellsOfAProcessThatTakesWhatWasNotPassed) {
   const auto process = start_process();
   EXPECT_EQ(process.send(Taken{}), Channel::Sent::Whole);
-  EXPECT_EQ(
-      fault_.get_future().wait_for(std::chrono::milliseconds{kLimitMs}), std::future_status::ready);
+  EXPECT_EQ(fault(), Lane::Fault::Nonsense);
+}
+
+TEST_F(LaneTest, TellsOfAProcessThatTakesNothing) {
+  loop_.run([this] {
+    lane_ = std::make_shared<Lane>(
+        loop_.owner(), instance_, 1h, 0ms, [this](Lane::Fault fault) { fault_.set_value(fault); });
+  });
+  const auto process = start_process();
+  const auto client = arrive();
+  EXPECT_EQ(fault(), Lane::Fault::Stuck);
 }
 
 } // namespace
