@@ -118,6 +118,11 @@ bool InstanceServices::dials_ended(std::chrono::steady_clock::time_point deadlin
   return shared.ends.wait_until(lock, deadline, [&] { return dials == 0; });
 }
 
+bool InstanceServices::callbacks_ended(std::chrono::steady_clock::time_point deadline) {
+  std::unique_lock lock{shared.ends.mutex};
+  return shared.ends.wait_until(lock, deadline, [&] { return timers == 0 && posts == 0; });
+}
+
 sy_status InstanceServices::may_use(std::string_view id, sy_error* error) const noexcept {
   if (phase == ServicePhase::Stopped) return fail(error, SY_CANCELLED, "the plugin has stopped");
   if (std::ranges::find(required, id) != required.end()) return SY_OK;

@@ -72,6 +72,9 @@ struct InstanceServices {
   /// Waits for the end of every connection, at most until `deadline`.
   [[nodiscard]] bool connections_ended(std::chrono::steady_clock::time_point deadline);
 
+  /// Waits until no timer and no post is left that would call it, at most until `deadline`.
+  [[nodiscard]] bool callbacks_ended(std::chrono::steady_clock::time_point deadline);
+
   /// Waits until every loop has left what it is in now, at most until `deadline`: a plugin may tell
   /// its last end from inside a function of its own, to which the loop returns. False when a loop
   /// does not return from there. Before it has stopped, or afterwards.

@@ -112,7 +112,7 @@ list(APPEND versions exclusive_other)
 # Versions of a plugin, one a fault, for `plugin check`.
 set(faulty ${CMAKE_CURRENT_BINARY_DIR}/faulty)
 foreach(version good leaves_a_descriptor leaves_a_descriptor_each leaves_memory leaves_a_thread leaves_a_timer
-    keeps_connections crashes_on_a_byte hangs_in_stop nodelete)
+    keeps_ticking never_drains keeps_connections crashes_on_a_byte hangs_in_stop nodelete)
   switchyard_add_plugin(faulty_${version}
     SOURCES faulty/faulty.c MANIFEST faulty/manifest.json LINK switchyard_warnings)
   set_target_properties(faulty_${version} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${faulty})

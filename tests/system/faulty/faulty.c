@@ -14,6 +14,7 @@
 struct sy_instance {
   const sy_host* host;
   const sy_loops* loops;
+  volatile int ticks; /* that are wanted, which is none once it is destroyed */
 };
 
 struct guest {
@@ -57,6 +58,14 @@ static void start_timer(void* context) {
   const uint64_t due = instance->loops->now(instance->host) + UINT64_C(3600000000000);
   (void)instance->loops->start_timer(instance->host, due, fire, NULL, &timer);
 }
+#elif defined(KEEPS_TICKING)
+static void start_timer(void* context) {
+  sy_instance* const instance = context;
+  sy_timer* timer = NULL;
+  if (!instance->ticks) __builtin_trap();
+  const uint64_t due = instance->loops->now(instance->host) + UINT64_C(500000000);
+  (void)instance->loops->start_timer(instance->host, due, start_timer, instance, &timer);
+}
 #endif
 
 static sy_status start(sy_instance* instance, sy_error* error) {
@@ -66,7 +75,8 @@ static sy_status start(sy_instance* instance, sy_error* error) {
 
 static sy_status activate(sy_instance* instance, sy_error* error) {
   (void)instance, (void)error;
-#if defined(LEAVES_A_TIMER)
+#if defined(LEAVES_A_TIMER) || defined(KEEPS_TICKING)
+  instance->ticks = 1;
   (void)instance->loops->post(instance->host, 0, start_timer, instance);
 #endif
   return SY_OK;
@@ -122,7 +132,11 @@ static sy_status health(sy_instance* instance, sy_error* error) {
 static sy_status
 drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* context) {
   (void)instance, (void)deadline;
+#if defined(NEVER_DRAINS)
+  (void)done, (void)context;
+#else
   done(context);
+#endif
   return SY_OK;
 }
 
@@ -140,6 +154,7 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
 }
 
 static void destroy(sy_instance* instance) {
+  instance->ticks = 0;
   free(instance);
 }
 
