@@ -33,8 +33,13 @@ public:
       done();
   }
 
+  [[nodiscard]] bool reached() const {
+    const std::lock_guard lock{mutex_};
+    return reached_;
+  }
+
 private:
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   bool reached_ = false;
   std::vector<std::function<void()>> waiting_;
 };

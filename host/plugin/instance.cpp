@@ -543,6 +543,10 @@ void Instance::drain(std::uint64_t deadline, std::function<void()> done) {
   end->reach();
 }
 
+bool Instance::still_drains() const {
+  return state_->state == PluginState::Draining && !state_->drain_end->reached();
+}
+
 void Instance::abort_all() {
   auto& s = *state_;
   if (!has_clients(s.state)) return;

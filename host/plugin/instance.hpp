@@ -165,6 +165,9 @@ public:
   /// `deadline` as sy_loops.now().
   void drain(std::uint64_t deadline, std::function<void()> done);
 
+  /// Whether it is Draining and has not said that it is done.
+  [[nodiscard]] bool still_drains() const;
+
   /// Closes every connection now; for a plugin that did not drain in time.
   void abort_all();
 

@@ -409,8 +409,11 @@ void PluginSet::drain(std::uint64_t deadline, std::function<void()> done) {
   draining->one_less();
 }
 
-void PluginSet::abort_all() {
-  state_->each([](Instance& generation) { generation.abort_all(); });
+void PluginSet::cut_short(std::chrono::milliseconds limit) {
+  state_->each([limit](Instance& generation) {
+    if (generation.still_drains()) return generation.cut_short(limit);
+    generation.abort_all();
+  });
 }
 
 void PluginSet::stop() {

@@ -20,7 +20,7 @@ public:
   PluginSet(
       const Config& config, Services& services, const LoopServices& loops, Isolate isolate = {});
 
-  /// Ends what is left, as abort_all() and stop() do.
+  /// Ends what is left, as cut_short() and stop() do.
   ~PluginSet();
   PluginSet(const PluginSet&) = delete;
   PluginSet& operator=(const PluginSet&) = delete;
@@ -85,8 +85,9 @@ public:
   /// all have. `deadline` as sy_loops.now().
   void drain(std::uint64_t deadline, std::function<void()> done);
 
-  /// Closes the connections of every generation that has not drained.
-  void abort_all();
+  /// Closes the connections of every generation that has not drained, and logs which did not within
+  /// `limit`.
+  void cut_short(std::chrono::milliseconds limit);
 
   /// Ends all of them, consumers before providers. Blocks; each call has its limit.
   void stop();

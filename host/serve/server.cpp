@@ -327,7 +327,7 @@ void Server::begin_drain(std::function<void()> done) {
 
 void Server::cut_short() {
   log_.component("listen")->warn("drain cut short connections={}", connections_open());
-  plugins_->abort_all();
+  plugins_->cut_short(config_.limits.drain_timeout);
 }
 
 Server::End Server::finish() {

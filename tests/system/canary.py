@@ -123,7 +123,7 @@ class Canaries(Swap):
     def test_drains_with_the_server(self):
         with serving_good(limits={"drain_timeout": "100ms", "control_timeout": "4s"}) as server:
             Canary(self, server, "swapped", version("swapped_hang_in_drain"), 1)
-        self.assertRegex(server.log, r"(?s)drain cut short.*unloaded generation=2", "it was waited for")
+        self.assertRegex(server.log, r"(?s)drain cut short.*generation 2 did not drain within 100 ms.*unloaded generation=2", "it was waited for")
 
     def test_goes_on_without_who_has_asked_for_it(self):
         with serving_good() as server:

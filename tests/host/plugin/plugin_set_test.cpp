@@ -103,7 +103,7 @@ TEST(PluginSet, TakesNoConnectionWhileItDrains) {
   EXPECT_EQ(running["one"].state(), PluginState::Draining);
   EXPECT_FALSE(place.connection_opened());
   EXPECT_EQ(done, 0) << "one of them has not drained";
-  running.set->abort_all();
+  running.set->cut_short(std::chrono::seconds{1});
   EXPECT_EQ(done, 1);
 
   place.connection_closed();
