@@ -29,11 +29,15 @@ std::vector<Peer> open_on(const Served& served) {
 } // namespace
 
 void live_and_end(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
-  auto served = Served::start(served_plugin(trial, plugin));
+  auto wanted = served_plugin(trial, plugin);
+  wanted.drain_ms = kLonelyDrainMs;
+  auto served = Served::start(wanted);
   if (!served) return result.find(said_by_host(served.error()));
   result.did = "init, start, activate, drain, stop, unload";
   served->signal(SIGTERM);
-  judge_end(*served, plugin, "after a life without a connection", result);
+  const std::string when = "after a life without a connection";
+  judge_end(*served, plugin, when, result);
+  judge_drained(*served, when, result);
 }
 
 void end_while_serving(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {

@@ -18,6 +18,7 @@
 #include <fstream>
 #include <iterator>
 #include <poll.h>
+#include <regex>
 #include <spawn.h>
 #include <system_error>
 #include <unistd.h>
@@ -245,7 +246,7 @@ std::string Served::ended_early() {
 std::string Served::verdict(int wait_status) const {
   if (WIFSIGNALED(wait_status)) {
     const auto* name = ::sigabbrev_np(WTERMSIG(wait_status));
-    return std::string{"it was ended by SIG"} + (name != nullptr ? name : "?");
+    return std::string{"it was ended by SIG"} + (name != nullptr ? name : "?") + crash_site();
   }
   if (WEXITSTATUS(wait_status) == 0) return {};
   auto clause = "it ended with exit code " + std::to_string(WEXITSTATUS(wait_status));
@@ -264,6 +265,30 @@ std::vector<std::string> Served::retained() const {
   for (auto& reason : found)
     reason.resize(std::min(reason.size(), reason.rfind('"')));
   return found;
+}
+
+std::vector<std::string> Served::forced() const {
+  auto found = behind(log(), "plugin." + std::string{kUnderTrial} + ": generation ");
+  for (auto& what : found)
+    what.erase(0, what.find(' ') + 1);
+  return found;
+}
+
+std::string Served::crash_site() const {
+  // The line is that of crash/crash_box.cpp.
+  static const std::regex kSite{
+      R"(thread=(\S+) (in(?: a call of)?) plugin (\S+) generation \d+ at offset (0x[0-9a-f]+))"};
+  static const std::regex kCall{"last call into a plugin: (.*) of plugin"};
+  const auto lines = behind(log(), "switchyard: crashed ");
+  if (lines.empty()) return {};
+  std::string clause;
+  std::smatch said;
+  if (std::regex_search(lines.front(), said, kSite) && said.str(3) == kUnderTrial) {
+    clause = ' ' + said.str(2) + " the plugin at offset " + said.str(4) + " (addr2line -e FILE " +
+             said.str(4) + ") on thread " + said.str(1);
+  }
+  if (std::regex_search(lines.front(), said, kCall)) clause += ", during " + said.str(1);
+  return clause;
 }
 
 std::vector<std::string> Served::process_ends() const {

@@ -83,6 +83,13 @@ public:
   /// for each generation that had to stay.
   [[nodiscard]] std::vector<std::string> retained() const;
 
+  /// What the host had to do for generations of it that left, in its words: "did not drain within
+  /// 2 s and was cut".
+  [[nodiscard]] std::vector<std::string> forced() const;
+
+  /// Where the crash box has seen a crash, as a clause; empty when it has seen none.
+  [[nodiscard]] std::string crash_site() const;
+
   /// How processes of the plugin have ended that were not to, in the host's words.
   [[nodiscard]] std::vector<std::string> process_ends() const;
 

@@ -52,10 +52,10 @@ bool swap_once(Served& served, std::uint32_t number, CaseResult& result) {
     return false;
   }
   across.clear(); // their peers go, and the old generation with them
-  if (!left(served)) {
-    result.find(
-        when + ", the old generation had not left after 20 s although its peers had: end a "
-               "connection when its peer has, and call done() of drain()");
+  const auto has_left = left(served);
+  if (judge_drained(served, when, result)) return false;
+  if (!has_left) {
+    result.find(when + ", the old generation had not left after 20 s: see \"Leaving\" in ABI.md");
     return false;
   }
   return !judge_alive(served, when, result);
@@ -64,7 +64,9 @@ bool swap_once(Served& served, std::uint32_t number, CaseResult& result) {
 } // namespace
 
 void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
-  auto served = Served::start(served_plugin(trial, plugin));
+  auto wanted = served_plugin(trial, plugin);
+  wanted.drain_ms = kLonelyDrainMs;
+  auto served = Served::start(wanted);
   if (!served) return result.find(said_by_host(served.error()));
   ProcessState before;
   std::uint32_t done = 0;

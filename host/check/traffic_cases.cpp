@@ -45,19 +45,21 @@ void under(
   auto served = Served::start(served_plugin(trial, plugin));
   if (!served) return result.find(said_by_host(served.error()));
   const auto alive = [&] { return !judge_alive(*served, when, result); };
-
-  behave(*served, kWarmRounds * kTogether, how);
-  if (!alive()) return;
-  static_cast<void>(served->connections_left(kSettle));
-  const auto before = served->state();
-  behave(*served, trial.connections, how);
-  if (!alive()) return;
-
-  if (const auto left = served->connections_left(kSettle); left != 0)
+  const auto come_and_leave = [&](std::size_t count) {
+    behave(*served, count, how);
+    if (!alive()) return false;
+    const auto left = served->connections_left(kSettle);
+    if (left == 0) return true;
     result.find(
-        std::to_string(left) + " of " + std::to_string(trial.connections) +
+        std::to_string(left) + " of " + std::to_string(count) +
         " connections stayed open 10 s after their peers had gone: close one whose peer has "
-        "closed or reset it");
+        "closed or reset it, and never wait in a function that a loop calls");
+    return false;
+  };
+
+  if (!come_and_leave(kWarmRounds * kTogether)) return;
+  const auto before = served->state();
+  if (!come_and_leave(trial.connections)) return;
   const auto after = served->settled(before);
   if (!alive()) return;
   judge_growth(before, after, trial.connections, "connection", result);

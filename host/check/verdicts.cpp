@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <optional>
 
 namespace switchyard::host {
 
@@ -47,8 +48,21 @@ std::string remedy(const std::string& reason) {
 bool judge_process(const Served& served, const std::string& when, CaseResult& result) {
   const auto ends = served.process_ends();
   if (ends.empty()) return false;
-  result.find(when + ", the plugin's process ended: " + ends.front());
+  result.find(when + ", the plugin's process ended: " + ends.front() + served.crash_site());
   return true;
+}
+
+/// The first thing that the host had to do for it and that has `words` in it.
+std::optional<std::string> forced(const Served& served, std::string_view words) {
+  for (auto& what : served.forced()) {
+    if (what.find(words) != what.npos) return std::move(what);
+  }
+  return std::nullopt;
+}
+
+void judge_timers(const Served& served, CaseResult& result) {
+  if (const auto left = forced(served, "running after stop()"))
+    result.find("it " + *left + ": " + remedy("timer"));
 }
 
 } // namespace
@@ -83,7 +97,9 @@ std::string said_by_host(std::string sentence) {
 void judge_end(
     Served& served, const Examined& plugin, const std::string& when, CaseResult& result) {
   const auto how = served.end(kEndLimit);
-  if (how.starts_with("it was ended by"))
+  if (how.starts_with("it was ended by") && !served.crash_site().empty())
+    result.find(when + ", the process crashed: " + how);
+  else if (how.starts_with("it was ended by"))
     result.find(
         when + ", the process crashed (" + how +
         "): code of the plugin may have run after it was told to stop, or after it was unloaded");
@@ -91,6 +107,17 @@ void judge_end(
     result.find(when + ", the process did not end well: " + said_by_host(how));
   judge_process(served, when, result);
   judge_retained(served, plugin, result);
+  judge_timers(served, result);
+}
+
+bool judge_drained(const Served& served, const std::string& when, CaseResult& result) {
+  const auto cut = forced(served, "did not drain");
+  if (cut)
+    result.find(
+        when + ", it " + *cut +
+        " although no peer was left: end a connection when its peer has, and call done() of "
+        "drain() when none is left");
+  return cut.has_value();
 }
 
 bool judge_retained(const Served& served, const Examined& plugin, CaseResult& result) {

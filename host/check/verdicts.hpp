@@ -20,6 +20,12 @@ namespace switchyard::host {
 /// hang, code that had to stay. `when` is a clause about the plugin: "drained with …".
 void judge_end(Served& served, const Examined& plugin, const std::string& when, CaseResult& result);
 
+/// What a drain without peers may take, on a machine that does other things as well.
+inline constexpr std::uint64_t kLonelyDrainMs = 10'000;
+
+/// Finds that a drain had to be cut, of a server that has no peers. True when one was.
+bool judge_drained(const Served& served, const std::string& when, CaseResult& result);
+
 /// Finds what has kept generations in memory; for a plugin in Rust whose runtime did it, a note.
 /// True when there was something.
 bool judge_retained(const Served& served, const Examined& plugin, CaseResult& result);

@@ -14,6 +14,8 @@ import server
 FAULTY = pathlib.Path(os.environ["SWITCHYARD_FAULTY"])
 LIMIT = 400  # seconds; a machine that does other things as well
 
+SITE = r" in a call of the plugin at offset 0x[0-9a-f]+ \(addr2line .*\) on thread loop-\d, during the end of a read$"
+
 # version -> (case, finding)
 FAULTS = {
     "leaves_a_descriptor": ("swaps", r"^\d+ descriptors more are open after 10 swaps \(.*/dev/null\): close what the plugin opens$"),
@@ -21,12 +23,14 @@ FAULTS = {
     "leaves_memory": ("swaps", r"^\d+ KiB of memory stay behind with each swap: free in destroy\(\)"),
     "leaves_a_thread": ("swaps", r"crashed|threads more run after 10 swaps"),
     "leaves_a_timer": ("life", r"^its code had to stay in memory: 1 timer left: stop every timer before stop\(\) returns$"),
-    "keeps_connections": ("connections", r"connections stayed open 10 s after their peers had gone: close one whose peer"),
-    "crashes_on_a_byte": ("nonsense", r"^while malformed connections came \(--seed 1\), the process ended: it was ended by SIGSEGV"),
+    "keeps_ticking": ("life", r"^it left 1 timer running after stop\(\): stop every timer before stop\(\) returns$"),
+    "never_drains": ("life", r"it did not drain within 10 s and was cut although no peer was left: .* call done\(\) of drain\(\)"),
+    "keeps_connections": ("connections", r"^\d+ of 400 connections stayed open 10 s after their peers had gone: close one whose peer"),
+    "crashes_on_a_byte": ("nonsense", r"^while malformed connections came \(--seed 1\), the process ended: it was ended by SIGSEGV" + SITE),
     "hangs_in_stop": ("life", r"^its code had to stay in memory: .*stop\(\) did not return within 5 s"),
 }  # fmt: skip
 if not server.SOAK:  # limits that pass while everybody waits
-    del FAULTS["keeps_connections"], FAULTS["crashes_on_a_byte"]
+    del FAULTS["keeps_connections"], FAULTS["never_drains"]
 
 
 def check(file, *options):
@@ -95,7 +99,7 @@ class BadPlugins(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertRegex(
             findings(report)["nonsense"][0],
-            r"^while malformed connections came \(--seed 1\), the plugin's process ended: signal 11 \(Segmentation fault\)$",
+            r"^while malformed connections came \(--seed 1\), the plugin's process ended: signal 11 \(Segmentation fault\)" + SITE,
         )
 
     def test_a_file_that_is_none(self):
