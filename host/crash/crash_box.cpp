@@ -94,11 +94,14 @@ std::pair<std::uintptr_t, std::uintptr_t> counter_and_stack(const ucontext_t& co
 std::pair<const Slot*, std::uintptr_t> caller_on(std::uintptr_t stack) noexcept {
   static std::array<std::uintptr_t, kStackLooked / sizeof(std::uintptr_t)> words;
   constexpr std::size_t kPiece = 1024;
+  bool begun = false;
   for (std::size_t at = 0; at < kStackLooked; at += kPiece) {
     iovec to{reinterpret_cast<char*>(words.data()) + at, kPiece};
     iovec from{reinterpret_cast<void*>(stack + at), kPiece};
     const auto got = ::syscall(SYS_process_vm_readv, ::getpid(), &to, 1, &from, 1, 0);
+    if (got <= 0 && !begun) continue; // the pointer of an exhausted stack is beyond it
     if (got <= 0) return {nullptr, 0};
+    begun = true;
     const auto first = at / sizeof(std::uintptr_t);
     const auto count = static_cast<std::size_t>(got) / sizeof(std::uintptr_t);
     for (std::size_t i = first; i < first + count; ++i) {

@@ -1,5 +1,6 @@
 #include <host/crash/boundary.hpp>
 #include <host/crash/crash_box.hpp>
+#include <host/crash/signal_stack.hpp>
 #include <host/isolate/channel.hpp>
 #include <host/isolate/child.hpp>
 #include <host/isolate/child_lane.hpp>
@@ -305,6 +306,7 @@ void run_isolated() {
     std::signal(of_the_host, SIG_IGN);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   static_cast<void>(install_crash_box("/dev/null")); // its line goes to the host's log
+  const SignalStack for_crashes;                     // this is the plugin's control thread
   ::fcntl(kIsolatedControl, F_SETFD, FD_CLOEXEC);
 
   auto request = parse_isolated_request(std::string{std::istreambuf_iterator<char>{std::cin}, {}});

@@ -1,3 +1,4 @@
+#include <host/crash/signal_stack.hpp>
 #include <host/loop/loop.hpp>
 
 #include <pthread.h>
@@ -33,6 +34,7 @@ Loop* Loop::current() noexcept {
 void Loop::start() {
   thread_ = std::thread{[this] {
     pthread_setname_np(pthread_self(), ("loop-" + std::to_string(index_)).c_str());
+    const SignalStack for_crashes;
     current_loop = this;
     run();
     current_loop = nullptr;

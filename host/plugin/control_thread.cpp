@@ -1,3 +1,4 @@
+#include <host/crash/signal_stack.hpp>
 #include <host/plugin/control_thread.hpp>
 #include <host/services/join_until.hpp>
 #include <host/services/signals_blocked.hpp>
@@ -50,6 +51,7 @@ bool ControlThread::run(std::chrono::milliseconds limit, std::function<void()> w
     const SignalsBlocked blocked;
     thread_ = std::thread{[desk = desk_] {
       pthread_setname_np(pthread_self(), "control");
+      const SignalStack for_crashes;
       desk->serve();
     }};
   }

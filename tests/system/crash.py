@@ -10,7 +10,13 @@ from versions import VersionCase
 
 @unittest.skipIf(SANITIZED, "a sanitizer ends a process that crashes in its own way")
 class Crash(VersionCase):
-    INSTALLED = ("swapped_good", "swapped_crash_in_serve")
+    INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_recurses")
+
+    def test_of_an_exhausted_stack_is_told_too(self):
+        self.write(library=self.directory / "swapped_recurses.so")
+        process = self.start()
+        self.assertEqual(self.crash(process), -signal.SIGSEGV)
+        self.assertRegex(process.log, r"crashed signal=11 \(SIGSEGV\) thread=loop-\d in plugin swapped generation 1 ")
 
     def test_names_the_plugin_and_the_last_call_into_it(self):
         self.write(library=self.directory / "swapped_crash_in_serve.so")

@@ -126,11 +126,21 @@ static void readable(void* connection, sy_status status, size_t transferred) {
 }
 #endif
 
+#if defined(RECURSES)
+static int descend(const volatile char* above, int depth) {
+  volatile char room[512] = {0};
+  room[0] = *above;
+  return depth > 100000000 ? 0 : descend(room, depth + 1) + room[1];
+}
+#endif
+
 static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* connection) {
   const sy_bytes says = {SAYS, sizeof SAYS - 1};
   size_t written = 0;
 #if defined(CRASH_IN_SERVE)
   __builtin_trap();
+#elif defined(RECURSES)
+  if (descend(SAYS, (int)protocol) != 0) return SY_INTERNAL;
 #endif
   (void)instance, (void)protocol, (void)connection;
 #if defined(THREAD_LOCAL)
