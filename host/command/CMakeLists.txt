@@ -1,6 +1,6 @@
 # What stands by itself; the tests use it.
 add_library(host_command_parts STATIC
-  project.cpp report.cpp server_answer.cpp status.cpp status_text.cpp table.cpp version.cpp)
+  metrics.cpp project.cpp report.cpp server_answer.cpp status.cpp status_text.cpp table.cpp version.cpp)
 add_library(switchyard::host_command_parts ALIAS host_command_parts)
 target_compile_definitions(host_command_parts PRIVATE SWITCHYARD_VERSION="${PROJECT_VERSION}")
 target_link_libraries(host_command_parts

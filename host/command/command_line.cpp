@@ -413,6 +413,9 @@ void add_commands(CLI::App& app, Order& order) {
   add_asking(app, "status", "Show what the server does", order.target)->callback([&order] {
     order.carry_out = [&order] { return status(order.target); };
   });
+  add_asking(
+      app, "metrics", "Print what server and plugins count, as Prometheus reads it", order.target)
+      ->callback([&order] { order.carry_out = [&order] { return metrics(order.target); }; });
   add_reload(app, order);
   add_plugin(app, order);
   add_cluster(app, order);

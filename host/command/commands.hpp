@@ -54,6 +54,7 @@ struct CertificateOrder {
 [[nodiscard]] ExitCode serve(const Target& target);
 [[nodiscard]] ExitCode check(const Target& target);
 [[nodiscard]] ExitCode status(const Target& target);
+[[nodiscard]] ExitCode metrics(const Target& target);
 [[nodiscard]] ExitCode reload(const Target& target, const ReloadOrder& order);
 [[nodiscard]] ExitCode plugin_list(const Target& target);
 [[nodiscard]] ExitCode plugin_why(const Target& target, const std::string& name);

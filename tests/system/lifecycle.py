@@ -311,6 +311,8 @@ class Counts(unittest.TestCase):
             self.assert_same_in_metrics(server, connections)
 
     def assert_same_in_metrics(self, server, connections):
+        printed = command("metrics", "--socket", server.socket)
+        self.assertIn(f"\nswitchyard_host_connections_accepted_total {connections['accepted']}\n", printed)
         shown = {name: value for name, value in server.metrics().items() if name.startswith("switchyard_host_")}
         expected = {
             "switchyard_host_connections_accepted_total": connections["accepted"],

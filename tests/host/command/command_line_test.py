@@ -67,7 +67,7 @@ class Usage(CommandLine):
         self.assertEqual((done.returncode, done.stderr), (FAILED, "switchyard: the answer cannot be written: No space left on device\n"))
 
     def test_every_command_has_help(self):
-        for command in ("serve", "check", "status", "plugin list", "plugin why", "plugin swap", "plugin rollback", "plugin new", "plugin check", "cert create", "proxy", "version",
+        for command in ("serve", "check", "status", "metrics", "plugin list", "plugin why", "plugin swap", "plugin rollback", "plugin new", "plugin check", "cert create", "proxy", "version",
                         "peering generate-token", "peering establish", "peering list", "peering read", "peering delete"):  # fmt: skip
             with self.subTest(command):
                 done = self.run_command(*command.split(), "--help")
