@@ -222,7 +222,7 @@ constexpr std::array kSentences{
     Sentence{
         TrialWrong,
         "generation {} answered a trial connection of protocol {} with {} bytes that are not what "
-        "its manifest promises: {}"},
+        "its manifest promises: {}, where \"trial\" has the answer {}"},
     Sentence{NoCanary, "can have no canary, for {}: swap it without one"},
     Sentence{Unbound, "does not take what is registered with it: {}"},
     Sentence{NotExchanged, "what it registers is not taken: {}"},

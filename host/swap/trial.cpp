@@ -74,10 +74,8 @@ TrialResult result(TrialEnd end, const std::string& received) {
 }
 
 OrRefusal<void> judge(
-    const TrialResult& result,
-    const Instance& fresh,
-    const std::string& protocol,
-    milliseconds limit) {
+    const TrialResult& result, const Instance& fresh, const Protocol& spoken, milliseconds limit) {
+  const auto& protocol = spoken.name;
   using enum RefusalCode;
   const auto number = std::to_string(fresh.generation());
   switch (result.end) {
@@ -87,11 +85,16 @@ OrRefusal<void> judge(
   case TrialEnd::Closed: return refuse(TrialClosed, fresh.name(), {number, protocol});
   case TrialEnd::Wrong: break;
   }
-  const auto more = result.size > kShown ? " …" : "";
+  const auto more = [](std::size_t size) { return size > kShown ? " …" : ""; };
+  const std::string_view answer = spoken.trial->answer;
   return refuse(
       TrialWrong,
       fresh.name(),
-      {number, protocol, std::to_string(result.size), result.begin + more});
+      {number,
+       protocol,
+       std::to_string(result.size),
+       result.begin + more(result.size),
+       hex(answer.substr(0, kShown)) + more(answer.size())});
 }
 
 } // namespace
@@ -148,7 +151,7 @@ prove_answers(const SwapSurroundings& around, const Instance& fresh, Clock::dura
     if (const auto stuck = around.give_trial(fresh, index, FileDescriptor{ends[1]}, left))
       return refuse(RefusalCode::LoopStuck, fresh.name(), {*stuck});
     const auto said = converse(here.get(), *protocol.trial, until);
-    if (auto judged = judge(said, fresh, protocol.name, limit); !judged) return judged;
+    if (auto judged = judge(said, fresh, protocol, limit); !judged) return judged;
   }
   return {};
 }

@@ -337,7 +337,7 @@ class EverySecondVersionBad(Swap):
         "fail_in_init": r"init\(\) failed: the table is locked",
         "unwell": r"health\(\) failed: the table is full",
         "wrong_answer": r"generation \d+ answered a trial connection of protocol test.swapped with 9 bytes that are not what its "
-        r"manifest promises: 6e 6f 6e 73 65 6e 73 65 0a",
+        r'manifest promises: 6e 6f 6e 73 65 6e 73 65 0a, where "trial" has the answer 67 6f 6f 64 0a',
         "no_answer": r"generation \d+ did not answer a trial connection of protocol test.swapped within 1 s",
         "close_at_once": r"generation \d+ closed a trial connection of protocol test.swapped without an answer: its log may say why",
     }
