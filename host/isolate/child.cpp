@@ -243,8 +243,12 @@ private:
     if (!instance_services_.loops_left(limit))
       return fail(&error, SY_TIMED_OUT, "a loop does not return from it");
     const auto status = make("stop()", [&] { return api_->stop(instance_, &error); });
-    instance_services_.phase = ServicePhase::Stopped;
+    const auto forgotten = instance_services_.stopped(limit);
     if (status != SY_OK) return status;
+    if (!forgotten.empty())
+      write_log(
+          SY_LOG_WARN,
+          "generation " + std::to_string(request_.plugin.generation) + ' ' + forgotten);
     if (const auto open = instance_services_.connections.load(); open != 0) {
       write_log(
           SY_LOG_WARN, "closes connections that the plugin has left open: " + std::to_string(open));
@@ -252,8 +256,10 @@ private:
       if (!instance_services_.loops_left(limit))
         return fail(&error, SY_TIMED_OUT, "a loop does not return from it");
     }
+    const auto still_called =
+        !instance_services_.callbacks_left(Clock::now() + kLeftoversLimit).empty();
     const auto destroyed = make("destroy()", [&]() -> sy_status {
-      api_->destroy(std::exchange(instance_, nullptr));
+      if (!still_called) api_->destroy(std::exchange(instance_, nullptr));
       return SY_OK;
     });
     tell_metrics(); // a gauge goes down with what it counts

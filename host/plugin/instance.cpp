@@ -194,10 +194,12 @@ struct Instance::State {
   std::optional<std::string> end_instance() {
     if (plugin->instance() == nullptr) return std::nullopt;
     if (const auto stopped = plugin->stop(); !stopped) return stopped.error().text;
-    services->phase = ServicePhase::Stopped;
+    const auto forgotten = services->stopped(std::chrono::steady_clock::now() + limit);
     close_connections(); // or they would lead to what is freed now
     if (!loops_left()) return "a loop does not return from it";
-    if (auto left = wait_for_timers()) return left;
+    const auto left = services->callbacks_left(std::chrono::steady_clock::now() + limit);
+    if (!left.empty()) return left + " left";
+    if (!forgotten.empty()) force(forgotten);
     if (const auto destroyed = plugin->destroy(); !destroyed) return destroyed.error().text;
     return std::nullopt;
   }
@@ -224,19 +226,6 @@ struct Instance::State {
   /// Who tells the end of the last connection may still be in the plugin.
   [[nodiscard]] bool loops_left() const {
     return services->loops_left(std::chrono::steady_clock::now() + limit);
-  }
-
-  /// One that it has forgotten would fire into what destroy() has freed; as it cannot be started
-  /// again, it may yet end. A clause when none does.
-  std::optional<std::string> wait_for_timers() {
-    const auto forgotten = services->timers.load();
-    if (!services->callbacks_ended(std::chrono::steady_clock::now() + limit))
-      return services->leftovers(std::chrono::steady_clock::now()) + " left";
-    if (forgotten != 0)
-      force(
-          "left " + std::to_string(forgotten) + (forgotten == 1 ? " timer" : " timers") +
-          " running after stop()");
-    return std::nullopt;
   }
 
   /// Those that it has forgotten.

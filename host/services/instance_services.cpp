@@ -118,9 +118,21 @@ bool InstanceServices::dials_ended(std::chrono::steady_clock::time_point deadlin
   return shared.ends.wait_until(lock, deadline, [&] { return dials == 0; });
 }
 
-bool InstanceServices::callbacks_ended(std::chrono::steady_clock::time_point deadline) {
+std::string InstanceServices::stopped(std::chrono::steady_clock::time_point deadline) {
+  std::string forgotten;
+  // One may be in its last call. And while it can, a periodic one starts again, and so is counted.
+  if (timers != 0 && loops_left(deadline)) count(forgotten, timers, "timer");
+  phase = ServicePhase::Stopped;
+  return forgotten.empty() ? forgotten : "left " + forgotten + " running after stop()";
+}
+
+std::string InstanceServices::callbacks_left(std::chrono::steady_clock::time_point deadline) {
   std::unique_lock lock{shared.ends.mutex};
-  return shared.ends.wait_until(lock, deadline, [&] { return timers == 0 && posts == 0; });
+  shared.ends.wait_until(lock, deadline, [&] { return timers == 0 && posts == 0; });
+  std::string left;
+  count(left, timers, "timer");
+  count(left, posts, "post");
+  return left;
 }
 
 sy_status InstanceServices::may_use(std::string_view id, sy_error* error) const noexcept {

@@ -72,8 +72,13 @@ struct InstanceServices {
   /// Waits for the end of every connection, at most until `deadline`.
   [[nodiscard]] bool connections_ended(std::chrono::steady_clock::time_point deadline);
 
-  /// Waits until no timer and no post is left that would call it, at most until `deadline`.
-  [[nodiscard]] bool callbacks_ended(std::chrono::steady_clock::time_point deadline);
+  /// Its stop() has returned: → Stopped. A clause about timers that it has forgotten, for which it
+  /// waits for a turn of the loops, at most until `deadline`; empty when there is none.
+  [[nodiscard]] std::string stopped(std::chrono::steady_clock::time_point deadline);
+
+  /// The timers and posts that would still call it at `deadline`, as leftovers() says them. They
+  /// would find what destroy() has freed. Once it has stopped none begins.
+  [[nodiscard]] std::string callbacks_left(std::chrono::steady_clock::time_point deadline);
 
   /// Waits until every loop has left what it is in now, at most until `deadline`: a plugin may tell
   /// its last end from inside a function of its own, to which the loop returns. False when a loop

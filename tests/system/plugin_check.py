@@ -102,6 +102,12 @@ class BadPlugins(unittest.TestCase):
             r"^while malformed connections came \(--seed 1\), the plugin's process ended: signal 11 \(Segmentation fault\)" + SITE,
         )
 
+    def test_a_timer_is_found_in_a_process_of_its_own_too(self):
+        _, report = check(FAULTY / "faulty_keeps_ticking.so", "--quick", "--isolated")
+        self.assertEqual(list(findings(report)), ["life"])
+        (finding,) = findings(report)["life"]
+        self.assertRegex(finding, FAULTS["keeps_ticking"][1])
+
     def test_a_file_that_is_none(self):
         code, report = check("/no/such/plugin.so")
         self.assertEqual(code, 1)
