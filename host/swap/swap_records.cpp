@@ -236,6 +236,11 @@ std::string SwapRecords::before(std::string_view plugin) const {
   return found->second.before->copy;
 }
 
+bool SwapRecords::rolled_back(std::string_view plugin) const {
+  const auto found = records_.find(plugin);
+  return found != records_.end() && found->second.rolled_back;
+}
+
 void SwapRecords::named(std::string_view plugin) {
   const auto found = records_.find(plugin);
   if (found == records_.end()) return;

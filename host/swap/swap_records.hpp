@@ -69,6 +69,9 @@ public:
   /// The copy of the version before the one that is in use; empty when none is known.
   [[nodiscard]] std::string before(std::string_view plugin) const;
 
+  /// Whether the operator has left that one by a rollback.
+  [[nodiscard]] bool rolled_back(std::string_view plugin) const;
+
   /// plugins.toml names the version that is in use, now.
   void named(std::string_view plugin);
 

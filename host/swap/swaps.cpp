@@ -56,12 +56,17 @@ std::int64_t since(Clock::time_point begin) {
 } // namespace
 
 struct Swaps::State {
+  /// A generation that had clients and was taken back unasked, and the one that served then.
+  struct Undone {
+    std::uint32_t generation;
+    std::uint32_t instead;
+  };
+
   SwapSurroundings around;
   std::map<const Generations*, std::shared_ptr<Swap>> current{};
   std::map<const Generations*, json::object> outcomes{};
-  std::map<const Generations*, std::uint32_t>
-      undone{};      ///< generations that had clients and were taken back unasked
-  bool held = false; ///< by a reload
+  std::map<const Generations*, Undone> undone{};
+  bool held = false;                                                  ///< by a reload
   std::shared_ptr<const int> wanted = std::make_shared<const int>(0); ///< null: the server ends
 
   [[nodiscard]] SwapStanding standing(const Generations& plugin) const;
@@ -210,7 +215,6 @@ void Swaps::Swap::happen(SwapEvent event, const Refusal& why) {
   if (!next) return;
   const auto before = std::exchange(phase_, *next);
   if (event == SwapEvent::Done && before <= SwapPhase::Flip) passed_one(before);
-  if (event == SwapEvent::Refused && on_trial_) swaps_.undone[&plugin_] = generation_;
   timer_.cancel();
   switch (phase_) {
   case SwapPhase::Window: return open_window();
@@ -385,6 +389,8 @@ void Swaps::Swap::end(const Refusal& why) {
       {"generation", generation_},
       {"version", version_},
       {"why", why.text}};
+  if (bad && on_trial_ && why.code != TakenBack)
+    swaps_.undone[&plugin_] = {generation_, plugin_.serving().generation()};
   for (const auto& leaving : plugin_.leaving()) { // one that was given up does not depart
     if (leaving->generation() == generation_) swaps_.note_forced(plugin_, *leaving);
   }
@@ -447,7 +453,6 @@ std::shared_ptr<Swaps::Swap> Swaps::State::begin(
   }
   auto begun = std::make_shared<Swap>(*this, plugin, std::move(origin), canary, std::move(failed));
   current[&plugin] = begun;
-  undone.erase(&plugin);
   begun->begin();
   return begun;
 }
@@ -559,13 +564,14 @@ ControlReply Swaps::go_back(const Generations& plugin) {
   if (before.empty()) return failure(refuse(NothingToTakeBack, name, {}).text);
   // Who has seen that one go wrong may not have seen it leave.
   if (const auto undone = s.undone.extract(&plugin);
-      undone && plugin.serving().manifest() != nullptr) {
-    const auto number = std::to_string(undone.mapped());
+      undone && undone.mapped().instead == plugin.serving().generation()) {
+    const auto number = std::to_string(undone.mapped().generation);
     return failure(
         refuse(TakenBackAlready, name, {number, plugin.serving().manifest()->version}).text);
   }
   auto reply = swap(name, before);
-  if (!reply.ended()) s.current.at(&plugin)->be_rollback();
+  // To where the operator has once come from is a swap as any other, and is watched.
+  if (!reply.ended() && !s.around.records.rolled_back(name)) s.current.at(&plugin)->be_rollback();
   return reply;
 }
 

@@ -128,6 +128,20 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_a_reload_makes_the_servers_own_rollback_a_thing_of_the_past(self):
+        self.window = "60s"
+        self.write()
+        process = self.start()
+        first = self.plugin()["sha256"]
+        self.ask("plugin", "swap", "swapped", self.directory / "swapped_turns_bad.so")
+        process.wait_for_line("swap rolled back")
+        self.write(library=self.other)
+        self.ask("reload")
+        self.assertTrue(settles(lambda: len(self.plugin()["generations"]) == 1))
+        self.ask("plugin", "rollback", "swapped")
+        self.assertEqual(self.plugin()["sha256"], first)
+        process.stop()
+
     def test_the_version_that_serves_stays_when_it_is_named_after_an_upgrade(self):
         process = self.start()
         before = self.plugin()["sha256"]
@@ -346,6 +360,7 @@ class Crashes(VersionCase):
             self.assertEqual(self.crash(process), -signal.SIGILL)
             process = self.start()
             self.assertNotIn("quarantined", process.log)
+        self.assertIn("rollback is possible", self.ask("plugin", "rollback", "swapped"), "forward again")
         process.stop()
 
     def test_on_the_control_thread_are_told_and_counted_too(self):
