@@ -123,7 +123,7 @@ private:
   Fault settle_swapped();
   Fault verify(const PluginConfig& wanted, bool changed);
   std::string why_it_stays(const Generations& known, const PluginConfig& wanted);
-  [[nodiscard]] std::string why_untrusted(const PluginConfig& wanted) const;
+  [[nodiscard]] std::string why_untrusted(PluginConfig wanted) const;
   [[nodiscard]] std::string refusal_of_file(const PluginConfig& wanted) const;
   Fault plan();
   OrRefusal<void> plan_hand_over(Fresh& fresh);
@@ -230,7 +230,6 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
       named_.push_back(plugin.name);
     } else if (swapped_ == Swapped::Keep) {
       wanted->swapped = plugin.swapped;
-      if (wanted->library == plugin.library) continue;
       warnings_.push_back(
           "plugin " + plugin.name +
           " keeps the version that plugin swap has brought; \"switchyard plugin swap " +
@@ -258,6 +257,8 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
       return std::nullopt;
     }
     const auto found = sha256_of(source_of(next_.host, wanted));
+    if (!found && !wanted.swapped.empty())
+      return std::nullopt; // the disk has not taken its copy yet
     if (found == serving.sha256()) {
       if (const auto why = why_untrusted(wanted); !why.empty())
         warnings_.push_back(
@@ -306,7 +307,8 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
 }
 
 /// The files of the keys may hold others by now, under the same names. Empty: it is trusted.
-std::string Reloads::Reload::why_untrusted(const PluginConfig& wanted) const {
+std::string Reloads::Reload::why_untrusted(PluginConfig wanted) const {
+  if (std::ranges::find(named_, wanted.name) != named_.end()) wanted.swapped.clear();
   return wanted.trusted_keys.empty() ? std::string{} : refusal_of_file(wanted);
 }
 

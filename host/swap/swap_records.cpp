@@ -54,11 +54,10 @@ std::string outdated(const SwapRecord& record, const PluginConfig& plugin) {
   return refusal_of({plugin.name, version.copy, "the command line"}, plugin);
 }
 
-/// 0, or errno. Of a generation that has left meanwhile no copy can be made, nor ever will.
+/// 0, or errno: ENOENT when its generation has left meanwhile.
 int make_copy(const std::string& copy, const std::string& staged, const std::string& signature) {
   if (::mkdir(fs::path{copy}.parent_path().c_str(), 0700) != 0 && errno != EEXIST) return errno;
-  if (::link(staged.c_str(), copy.c_str()) != 0 && errno != EEXIST)
-    return errno == ENOENT ? 0 : errno;
+  if (::access(copy.c_str(), F_OK) != 0 && ::link(staged.c_str(), copy.c_str()) != 0) return errno;
   if (signature.empty()) return 0;
   const auto written = write_file(copy + ".sig", signature, 0400, Existing::Replace);
   return written ? 0 : written.error().value();
@@ -314,12 +313,20 @@ void SwapRecords::save() {
 
 /// A sentence of one that is still owed.
 std::optional<std::string> SwapRecords::make_copies() {
-  for (; !owed_.empty(); owed_.erase(owed_.begin())) {
-    const auto& [copy, original] = *owed_.begin();
-    if (const auto error = make_copy(copy, original.staged, original.signature); error != 0)
-      return copy + " cannot be made: " + std::generic_category().message(error);
+  std::optional<std::string> problem;
+  for (const auto& [copy, original] : std::exchange(owed_, {})) {
+    const auto error = make_copy(copy, original.staged, original.signature);
+    if (error == ENOENT) { // there is no way back to it
+      for (auto& [plugin, record] : records_) {
+        if (!record.quarantined && record.before && record.before->copy == copy)
+          record.before.reset();
+      }
+    } else if (error != 0) {
+      problem = copy + " cannot be made: " + std::generic_category().message(error);
+      owed_.emplace(copy, original);
+    }
   }
-  return std::nullopt;
+  return problem;
 }
 
 void SwapRecords::remove_copies_unneeded() const {

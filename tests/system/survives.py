@@ -212,8 +212,7 @@ class Swapped(VersionCase):
     def test_is_said_to_stand_in_the_place_of_another_library(self):
         process = self.start()
         self.swap(self.other)
-        third = self.another("third.so")
-        self.write(library=third)
+        third = self.install(self.another("third.so"), self.good.name)
         process.signal(signal.SIGHUP)
         process.wait_for_line(f'reloaded, but plugin swapped keeps the version that plugin swap has brought; .* takes "{third}"')
         process.stop()
@@ -245,9 +244,12 @@ class Swapped(VersionCase):
         process.signal(signal.SIGHUP)
         process.wait_for_line("reloaded .*nothing else has changed")
         self.assertEqual(self.plugin()["sha256"], after)
+        self.assertNotIn("restart the server", process.log)
 
+        self.assertTrue(settles(lambda: len(self.plugin()["generations"]) == 1))
         in_the_way.unlink()
         process.wait_for_line("the next start will use the versions that serve now")
+        self.assertIn("no version to go back to", self.ask("plugin", "rollback", "swapped", expected=1))
         self.assertNotIn("but ", self.ask("status"))
         process.kill()
         process = self.start()
