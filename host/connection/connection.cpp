@@ -325,6 +325,7 @@ void Connection::expire() {
 }
 
 void Connection::close(CloseReason reason) {
+  if (seized_) return;
   if (!severed_) end(reason);
   intrusive_ptr_release(this);
 }
@@ -334,6 +335,12 @@ void Connection::sever() {
   severed_ = true;
   protocol_ = {}; // so that it has no heir
   if (tls_ != nullptr) tls_->forget_socket();
+}
+
+Connection::Ptr Connection::seize() {
+  sever();
+  seized_ = true;
+  return {this, false}; // the plugin's reference
 }
 
 void Connection::end(CloseReason reason) {

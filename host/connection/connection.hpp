@@ -90,6 +90,10 @@ public:
   /// left, until that plugin says close().
   void sever();
 
+  /// The same for a plugin that is about to be destroyed: close() does nothing any more, on any
+  /// thread, and the memory goes with what is returned.
+  [[nodiscard]] Ptr seize();
+
   /// Completes, with SY_OK and 0, when the socket takes bytes: the write-side twin of
   /// wait_readable.
   sy_status wait_writable(Done done, void* context);
@@ -193,6 +197,7 @@ private:
   std::uint32_t references_ = 1; // the plugin's or the serving coroutine's; close() gives it up
   bool closed_ = false;
   bool severed_ = false;
+  bool seized_ = false;
   bool expired_ = false;
   bool read_cancelled_ = false;
   bool tls_read_wants_write_ = false;

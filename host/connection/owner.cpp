@@ -9,14 +9,16 @@ void ConnectionOwner::close_all(CloseReason reason) {
 }
 
 void ConnectionOwner::close_those_of(const InstanceServices& plugin) {
-  end_those_of(plugin, [](Connection& connection) { connection.close(CloseReason::Internal); });
+  end_those_of(
+      plugin, [&](Connection& connection) { seized_.emplace(&plugin, connection.seize()); });
 }
 
 void ConnectionOwner::sever_those_of(const InstanceServices& plugin) {
   end_those_of(plugin, [](Connection& connection) { connection.sever(); });
 }
 
-void ConnectionOwner::end_those_of(const InstanceServices& plugin, void (*end)(Connection&)) {
+void ConnectionOwner::end_those_of(
+    const InstanceServices& plugin, const std::function<void(Connection&)>& end) {
   for (auto next = live_.begin(); next != live_.end();) {
     auto& connection = *next++;
     if (connection.is_of(plugin)) end(connection);

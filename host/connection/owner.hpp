@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <utility>
 
 namespace switchyard::host {
@@ -74,14 +75,17 @@ public:
   /// Cuts every connection that is left, whoever holds it.
   void close_all(CloseReason reason);
 
-  /// Cuts every connection of `plugin`, which does not look at them any more.
+  /// Cuts every connection of `plugin`, which has stopped. It may look at them until
+  /// free_those_of().
   void close_those_of(const InstanceServices& plugin);
 
-  /// The same for one that may: Connection::sever().
+  void free_those_of(const InstanceServices& plugin) { seized_.erase(&plugin); }
+
+  /// Cuts those of one that will never be destroyed: Connection::sever().
   void sever_those_of(const InstanceServices& plugin);
 
 private:
-  void end_those_of(const InstanceServices& plugin, void (*end)(Connection&));
+  void end_those_of(const InstanceServices& plugin, const std::function<void(Connection&)>& end);
 
   Loop& loop_;
   ConnectionCounters counters_;
@@ -92,6 +96,7 @@ private:
   std::uint64_t last_id_ = 0;
   std::size_t elsewhere_ = 0;
   Heard heard_;
+  std::multimap<const InstanceServices*, Connection::Ptr> seized_;
 };
 
 } // namespace switchyard::host

@@ -195,12 +195,13 @@ struct Instance::State {
     if (plugin->instance() == nullptr) return std::nullopt;
     if (const auto stopped = plugin->stop(); !stopped) return stopped.error().text;
     const auto forgotten = services->stopped(std::chrono::steady_clock::now() + limit);
-    close_connections(); // or they would lead to what is freed now
+    const auto closed = close_connections(); // or they would lead to what is freed now
     if (!loops_left()) return "a loop does not return from it";
     const auto left = services->callbacks_left(std::chrono::steady_clock::now() + limit);
     if (!left.empty()) return left + " left";
     if (!forgotten.empty()) force(forgotten);
     if (const auto destroyed = plugin->destroy(); !destroyed) return destroyed.error().text;
+    if (closed) services->free_connections();
     return std::nullopt;
   }
 
@@ -228,15 +229,17 @@ struct Instance::State {
     return services->loops_left(std::chrono::steady_clock::now() + limit);
   }
 
-  /// Those that it has forgotten.
-  void close_connections() {
-    if (services->connections_ended(std::chrono::steady_clock::now() + kHearsayMargin)) return;
+  /// Those that it has forgotten; whether there were any.
+  bool close_connections() {
+    if (services->connections_ended(std::chrono::steady_clock::now() + kHearsayMargin))
+      return false;
     const auto open = services->connections.load();
     services->close_connections();
     force(
         "left " + std::to_string(open) +
         (open == 1 ? " connection open, which was closed"
                    : " connections open, which were closed"));
+    return true;
   }
 
   /// Or its clients would wait for answers that it cannot give any more.

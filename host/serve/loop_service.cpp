@@ -159,6 +159,7 @@ LoopServices loop_services(const sy_loops& service, Loops& loops) noexcept {
       &loops,
       &cancel_dials,
       &end_connections<&ConnectionOwner::close_those_of>,
+      &end_connections<&ConnectionOwner::free_those_of>,
       &end_connections<&ConnectionOwner::sever_those_of>,
       &begin_turns,
       &kSuccessionService};

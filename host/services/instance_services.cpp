@@ -109,6 +109,10 @@ void InstanceServices::close_connections() noexcept {
   if (loops.close_connections != nullptr) loops.close_connections(*this);
 }
 
+void InstanceServices::free_connections() noexcept {
+  if (loops.free_connections != nullptr) loops.free_connections(*this);
+}
+
 void InstanceServices::sever_connections() noexcept {
   if (loops.sever_connections != nullptr) loops.sever_connections(*this);
 }

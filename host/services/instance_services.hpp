@@ -85,8 +85,12 @@ struct InstanceServices {
   /// does not return from there. Before it has stopped, or afterwards.
   [[nodiscard]] bool loops_left(std::chrono::steady_clock::time_point deadline);
 
-  /// Begins to close the connections that it has left open, once it has stopped. Any thread.
+  /// Begins to close the connections that it has left open, once it has stopped. Its timers and its
+  /// destroy() may still use them, in vain. Any thread.
   void close_connections() noexcept;
+
+  /// Begins to free these, once it has been destroyed. Any thread.
+  void free_connections() noexcept;
 
   /// Begins to end the connections of one that is given up, once `draining` is set. It hears
   /// nothing of that, and may go on using them in vain. Any thread.

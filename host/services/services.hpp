@@ -49,7 +49,10 @@ struct LoopServices {
   /// Closes what connections an instance has that has ended, each on its loop. Any thread.
   void (*close_connections)(InstanceServices& owner) = nullptr;
 
-  /// The same for an instance that has not ended and is not called any more. Any thread.
+  /// Frees them, once it has been destroyed. Any thread.
+  void (*free_connections)(InstanceServices& owner) = nullptr;
+
+  /// Closes them for an instance that has not ended and is not called any more. Any thread.
   void (*sever_connections)(InstanceServices& owner) = nullptr;
 
   /// Counts a turn of each loop in `owner.turns`, and ends it on that loop. Any thread.

@@ -116,6 +116,7 @@ TEST_F(LoopService, ClosesWhatAPluginHasForgotten) {
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, forgotten), 0);
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, handed_out), 0);
   bool told = false;
+  sy_connection* kept = nullptr;
   sy_descriptor descriptor{};
   descriptor.struct_size = sizeof descriptor;
   plugin.run([&] {
@@ -125,6 +126,7 @@ TEST_F(LoopService, ClosesWhatAPluginHasForgotten) {
       *static_cast<bool*>(context) = true;
     };
     EXPECT_EQ(connection->api->wait_readable(connection, tell, &told), SY_OK);
+    kept = connection;
     ASSERT_EQ(plugin.loops().adopt(plugin.host(), handed_out[0], &connection), SY_OK);
     EXPECT_EQ(connection->api->detach(connection, &descriptor), SY_OK);
   });
@@ -133,6 +135,9 @@ TEST_F(LoopService, ClosesWhatAPluginHasForgotten) {
   char byte = 0;
   EXPECT_EQ(::read(forgotten[1], &byte, 1), 0);
   EXPECT_EQ(::read(handed_out[1], &byte, 1), 0);
+  plugin.run([] {});
+  kept->api->close(kept, SY_CLOSE_FINISHED); // as its destroy() may
+  plugin.services().free_connections();
   EXPECT_EQ(
       plugin.services().leftovers(std::chrono::steady_clock::now() + std::chrono::seconds{30}), "");
   EXPECT_FALSE(told) << "nobody is there";

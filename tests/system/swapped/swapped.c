@@ -19,6 +19,9 @@
 struct sy_instance {
   atomic_uint checks; /* of its health */
   atomic_uint open;
+#if defined(LEAK_CONNECTIONS)
+  sy_connection* _Atomic last; /* which it remembers too late, as a member's destructor would */
+#endif
 #if defined(LINGER_ON_LOOP)
   atomic_uintptr_t told; /* of its drain, once there is one */
   void* context;
@@ -163,7 +166,9 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   (void)connection->api->try_write(connection, &says, 1, &written);
 #endif
   (void)says, (void)written;
-#if !defined(LEAK_CONNECTIONS) && !defined(NO_ANSWER)
+#if defined(LEAK_CONNECTIONS)
+  only.last = connection;
+#elif !defined(NO_ANSWER)
   connection->api->close(connection, SY_CLOSE_FINISHED);
 #endif
   return SY_OK;
@@ -203,6 +208,9 @@ static void abort_all(sy_instance* instance) {
 }
 
 static void destroy(sy_instance* instance) {
+#if defined(LEAK_CONNECTIONS)
+  if (only.last != NULL) only.last->api->close(only.last, SY_CLOSE_FINISHED);
+#endif
   (void)instance;
 }
 
