@@ -55,6 +55,16 @@ TEST(Loops, LogWhatAPostedFunctionThrows) {
   EXPECT_THAT(fake.lines(), ElementsAre("posted in vain"));
 }
 
+TEST(Timer, LogsWhatItsFunctionThrows) {
+  FakeHost fake;
+  const Loops loops{Host{fake.get()}};
+  Timer timer{loops, [](void*) { throw std::runtime_error{"fired in vain"}; }, nullptr};
+  fake.on_loop(0, [&] { EXPECT_FALSE(timer.start(loops.now())); });
+  fake.advance(1);
+  fake.on_loop(0, [] {});
+  EXPECT_THAT(fake.lines(), ElementsAre("fired in vain"));
+}
+
 /// A timer on loop 0 that counts.
 struct Counted {
   explicit Counted(const Loops& loops) : timer{loops, &Counted::fire, this} {}

@@ -249,7 +249,7 @@ private:
   void wake_home();
   void home_turn();
   void arm();
-  static void timer_fired(void* self);
+  static void timer_fired(void* self) noexcept;
 
   // node.cpp
   template <class Open>

@@ -90,7 +90,8 @@ void Node::home_turn() {
   arm();
 }
 
-void Node::timer_fired(void* self) {
+/// A node whose clock has stopped after half a turn is not to go on: an exception ends the process.
+void Node::timer_fired(void* self) noexcept {
   static_cast<Node*>(self)->home_turn();
 }
 

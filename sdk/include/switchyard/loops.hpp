@@ -57,8 +57,8 @@ private:
   const sy_loops* loops_;
 };
 
-/// Calls a function of its owner once at a time. It stays where it is, as the host knows its
-/// address. Its loop only.
+/// Calls a function of its owner once at a time; what that throws is logged. It stays where it is,
+/// as the host knows its address. Its loop only.
 class Timer {
 public:
   Timer(const Loops& loops, sy_callback fire, void* context) noexcept
@@ -93,7 +93,8 @@ private:
   static void fired(void* context) noexcept {
     auto& self = *static_cast<Timer*>(context);
     self.timer_ = nullptr;
-    self.fire_(self.context_); // may destroy the timer
+    const auto host = self.loops_.host();
+    logged_at_boundary(host, [&] { self.fire_(self.context_); }); // may destroy the timer
   }
 
   Loops loops_;
