@@ -7,7 +7,11 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -22,8 +26,24 @@ struct Waiting {
   ControlReply reply;
   PluginCommands::Post post;
 
+  /// What the plugin is given as context: a number and no address, for it may answer twice, or
+  /// answer and refuse.
+  static void* begin(Waiting waiting) {
+    const std::lock_guard lock{mutex};
+    all.emplace(++last, std::move(waiting));
+    return reinterpret_cast<void*>(last); // NOLINT: it is never followed
+  }
+
+  /// Nothing the second time.
+  static std::optional<Waiting> end(void* context) {
+    const std::lock_guard lock{mutex};
+    auto found = all.extract(reinterpret_cast<std::uintptr_t>(context));
+    return found ? std::optional{std::move(found.mapped())} : std::nullopt;
+  }
+
   static void done(void* context, sy_status status, sy_string answer) {
-    const std::unique_ptr<Waiting> self{static_cast<Waiting*>(context)};
+    const auto self = end(context);
+    if (!self) return;
     boost::system::error_code problem;
     auto parsed = json::parse(view(answer), problem);
     auto* const object = problem ? nullptr : parsed.if_object();
@@ -33,7 +53,14 @@ struct Waiting {
     self->post(
         [reply = self->reply, told = std::move(told)]() mutable { reply.end(std::move(told)); });
   }
+
+  static inline std::mutex mutex; ///< of what follows
+  static inline std::uintptr_t last = 0;
+  static std::map<std::uintptr_t, Waiting>& all;
 };
+
+// Never destroyed: what is left refers to a thread that has ended.
+std::map<std::uintptr_t, Waiting>& Waiting::all = *new std::map<std::uintptr_t, Waiting>;
 
 } // namespace
 
@@ -49,13 +76,12 @@ ControlReply PluginCommands::answer(std::string_view command, const json::object
         word + "] in the configuration; if it is there, \"switchyard plugin why " + word +
         "\" says more");
   }
-  auto waiting = std::make_unique<Waiting>(Waiting{ControlReply{}, post_});
-  const auto reply = waiting->reply;
+  const ControlReply reply;
+  auto* const waiting = Waiting::begin({reply, post_});
   const auto text = json::serialize(request);
-  const auto status = plugin->carry_out(
-      plugin.provider(), to_c(std::string_view{text}), &Waiting::done, waiting.get());
-  if (status != SY_OK) return failure("the plugin takes no such request");
-  static_cast<void>(waiting.release());
+  const auto status =
+      plugin->carry_out(plugin.provider(), to_c(std::string_view{text}), &Waiting::done, waiting);
+  if (status != SY_OK && Waiting::end(waiting)) return failure("the plugin takes no such request");
   return reply;
 }
 

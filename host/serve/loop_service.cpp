@@ -72,10 +72,11 @@ sy_status start_timer(
       static_cast<std::int64_t>(std::min<std::uint64_t>(due, INT64_MAX))}});
   auto& waiting = made->timer;
   waiting.async_wait([made = std::move(made)](boost::system::error_code) {
-    if (made->fire == nullptr) return; // stopped
+    const auto run = std::exchange(made->fire, nullptr);
+    if (run == nullptr) return; // stopped
     {
       const BoundaryCrossed crossed{"a timer's function", made->owner.plugin.c_str()};
-      made->fire(made->context);
+      run(made->context);
     }
     made->owner.ended(made->owner.timers);
   });
@@ -83,7 +84,7 @@ sy_status start_timer(
 }
 
 void stop_timer(const sy_host* host, sy_timer* timer) {
-  timer->fire = nullptr;
+  if (std::exchange(timer->fire, nullptr) == nullptr) return; // from inside its own function
   timer->timer.cancel();
   auto& owner = InstanceServices::of(host);
   owner.ended(owner.timers);

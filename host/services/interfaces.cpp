@@ -209,6 +209,7 @@ sy_status Interfaces::acquire(sy_interface* handle, sy_lease* lease) noexcept {
 }
 
 void Interfaces::release(sy_lease* lease) noexcept {
+  if (lease->host_data == nullptr) return; // released before
   auto& leases = *static_cast<Leases*>(lease->host_data);
   leases.handle->quiescence.give_back(leases.out);
   *lease = {};

@@ -1,6 +1,6 @@
 # All of the host's test programs, for the presets that build no others.
 add_custom_target(host_tests)
-foreach(stage file crash config log control plugin services limit listen loop tls connection route swap reload isolate serve proxy command broken_plugins)
+foreach(stage file crash config log control plugin services limit listen loop tls connection route cluster swap reload isolate serve proxy command broken_plugins)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${stage}/CMakeLists.txt)
     add_subdirectory(${stage})
     get_property(targets DIRECTORY ${stage} PROPERTY BUILDSYSTEM_TARGETS)

@@ -71,6 +71,27 @@ TEST_F(LoopService, DoesNotFireAStoppedTimerEvenIfItIsDue) {
   EXPECT_EQ(plugin.services().timers, 0U);
 }
 
+TEST_F(LoopService, CountsATimerOffOnceThatIsStoppedAsItFires) {
+  struct Stopping {
+    PluginFixture& plugin;
+    sy_timer* timer = nullptr;
+    std::promise<void> fired{};
+  } stopping{plugin};
+
+  const auto fire = [](void* context) {
+    auto& self = *static_cast<Stopping*>(context);
+    self.plugin.loops().stop_timer(self.plugin.host(), self.timer);
+    self.fired.set_value();
+  };
+  plugin.run([&] {
+    EXPECT_EQ(
+        plugin.loops().start_timer(plugin.host(), 0, fire, &stopping, &stopping.timer), SY_OK);
+  });
+  stopping.fired.get_future().get();
+  plugin.run([] {});
+  EXPECT_EQ(plugin.services().timers, 0U);
+}
+
 TEST_F(LoopService, IsNeededToStartATimer) {
   sy_timer* timer = nullptr;
   EXPECT_EQ(

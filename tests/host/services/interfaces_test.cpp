@@ -35,6 +35,7 @@ TEST(Interfaces, LeadToTheProviderThatIsThereNow) {
   EXPECT_EQ(lease.table, &table);
   EXPECT_EQ(lease.provider, &first);
   Interfaces::release(&lease);
+  Interfaces::release(&lease); // which does nothing
   EXPECT_EQ(lease.provider, nullptr);
 
   EXPECT_THAT(interfaces.revoke(kId, &first, in(60s)), IsEmpty());

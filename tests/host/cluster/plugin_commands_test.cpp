@@ -1,0 +1,53 @@
+#include <switchyard/commands.h>
+
+#include <host/cluster/plugin_commands.hpp>
+
+#include <boost/json/serialize.hpp>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+namespace switchyard::host {
+namespace {
+
+/// What a plugin does with a request.
+struct Conduct {
+  int answers;
+  sy_status returns;
+  std::string heard; ///< by the operator
+};
+
+sy_status carry_out(void* provider, sy_string, sy_control_done done, void* context) {
+  const auto& conduct = *static_cast<const Conduct*>(provider);
+  for (int number = 1; number <= conduct.answers; ++number) {
+    const auto answer = R"({"answer":)" + std::to_string(number) + '}';
+    done(context, SY_OK, {answer.data(), answer.size()});
+  }
+  return conduct.returns;
+}
+
+TEST(PluginCommands, AreAnsweredOnceWhateverThePluginDoes) {
+  const sy_commands table{sizeof(sy_commands), 0, &carry_out};
+  Conduct conducts[] = {
+      {1, SY_OK, R"({"answer":1})"},
+      {0, SY_INVALID, R"({"error":"the plugin takes no such request"})"},
+      {2, SY_OK, R"({"answer":1})"},
+      {1, SY_INVALID, R"({"answer":1})"},
+  };
+  for (auto& conduct : conducts) {
+    Interfaces interfaces;
+    ASSERT_TRUE(
+        interfaces
+            .publish(
+                "switchyard.test.commands/1", &table, &conduct, std::chrono::steady_clock::now())
+            .empty());
+    const PluginCommands commands{interfaces, [](const std::function<void()>& run) { run(); }};
+    const auto lines = commands.answer("test.do", {{"command", "test.do"}}).fetch();
+    ASSERT_EQ(lines.size(), 1U);
+    EXPECT_EQ(boost::json::serialize(lines.front()), conduct.heard);
+  }
+}
+
+} // namespace
+} // namespace switchyard::host
