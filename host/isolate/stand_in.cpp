@@ -4,6 +4,7 @@
 #include <host/isolate/request.hpp>
 #include <host/isolate/shown_metrics.hpp>
 #include <host/isolate/stand_in.hpp>
+#include <host/log/clean.hpp>
 #include <host/plugin/control_call.hpp>
 #include <host/services/failure.hpp>
 #include <host/services/instance_services.hpp>

@@ -1,3 +1,4 @@
+#include <host/log/clean.hpp>
 #include <host/plugin/refusal.hpp>
 
 #include <boost/assert.hpp>
@@ -287,53 +288,14 @@ constexpr bool in_order() {
 
 static_assert(in_order());
 
-/// Bytes of the character that `text` begins with; 0 when that is not UTF-8. Source: RFC 3629, 4.
-std::size_t character_size(std::string_view text) noexcept {
-  const auto at = [&](std::size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
-  };
-  const auto first = at(0);
-  if (first < 0x80) return 1;
-  if (first < 0xc2 || first > 0xf4) return 0;
-  const std::size_t size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  // Neither longer than need be, nor a surrogate, nor beyond U+10FFFF.
-  const auto least = first == 0xe0 ? 0xa0U : first == 0xf0 ? 0x90U : 0x80U;
-  const auto most = first == 0xed ? 0x9fU : first == 0xf4 ? 0x8fU : 0xbfU;
-  if (at(1) < least || at(1) > most) return 0;
-  for (std::size_t i = 2; i < size; ++i) {
-    if ((at(i) & 0xc0U) != 0x80) return 0;
-  }
-  return size;
-}
-
-void append_clean(std::string& text, std::string_view detail) {
-  while (!detail.empty()) {
-    const auto size = character_size(detail);
-    if (size == 0) {
-      text += '?';
-    } else if (static_cast<unsigned char>(detail[0]) < 0x20 || detail[0] == 0x7f) {
-      text += ' ';
-    } else {
-      text += detail.substr(0, size);
-    }
-    detail.remove_prefix(size == 0 ? 1 : size);
-  }
-}
-
 } // namespace
-
-std::string clean(std::string_view text) {
-  std::string cleaned;
-  append_clean(cleaned, text);
-  return cleaned;
-}
 
 Refusal
 refuse(RefusalCode code, std::string_view plugin, std::initializer_list<std::string_view> details) {
   Refusal refusal{code, {}};
   if (!plugin.empty()) {
     refusal.text = "plugin ";
-    append_clean(refusal.text, plugin);
+    refusal.text += clean(plugin);
     refusal.text += ": ";
   }
 
@@ -342,7 +304,7 @@ refuse(RefusalCode code, std::string_view plugin, std::initializer_list<std::str
   for (auto at = rest.find("{}"); at != std::string_view::npos; at = rest.find("{}")) {
     BOOST_ASSERT(detail != details.end());
     refusal.text += rest.substr(0, at);
-    append_clean(refusal.text, *detail++);
+    refusal.text += clean(*detail++);
     rest.remove_prefix(at + 2);
   }
   BOOST_ASSERT(detail == details.end());

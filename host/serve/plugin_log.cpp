@@ -1,4 +1,4 @@
-#include <host/plugin/refusal.hpp>
+#include <host/log/clean.hpp>
 #include <host/serve/plugin_log.hpp>
 
 #include <spdlog/spdlog.h>

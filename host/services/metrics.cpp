@@ -1,3 +1,4 @@
+#include <host/log/clean.hpp>
 #include <host/services/instance_services.hpp>
 #include <host/services/metrics.hpp>
 
@@ -39,6 +40,13 @@ bool allowed(char c) noexcept {
 bool valid_name(std::string_view name, bool counter) noexcept {
   if (name.empty() || name.size() > kNameMax || (name[0] >= '0' && name[0] <= '9')) return false;
   return std::ranges::all_of(name, allowed) && name.ends_with(kTotal) == counter;
+}
+
+/// The serializer writes it as it is, and a reader takes a backslash for the begin of an escape.
+std::string help_line(std::string_view help) {
+  auto line = clean(help);
+  std::ranges::replace(line, '\\', '/');
+  return line;
 }
 
 std::string exposed_name(std::string_view plugin, std::string_view name) {
@@ -84,11 +92,10 @@ struct Metrics::State {
     auto& shared = names[name]; // of one kind: valid_name() tells counters by their end
     if (counter) {
       shared.counter =
-          &prometheus::BuildCounter().Name(name).Help(std::string{help}).Register(registry);
+          &prometheus::BuildCounter().Name(name).Help(help_line(help)).Register(registry);
       made->counter = &shared.counter->Add({});
     } else {
-      shared.gauge =
-          &prometheus::BuildGauge().Name(name).Help(std::string{help}).Register(registry);
+      shared.gauge = &prometheus::BuildGauge().Name(name).Help(help_line(help)).Register(registry);
       made->gauge = &shared.gauge->Add({});
     }
     ++shared.owners;

@@ -92,6 +92,13 @@ TEST(Metrics, RefuseWhatPrometheusWouldNotTake) {
   EXPECT_EQ(metrics.declare_gauge(this, "p", std::string(101, 'a'), "", &metric), SY_INVALID);
 }
 
+TEST(Metrics, HaveOneLineOfHelpThatCanBeRead) {
+  Metrics metrics;
+  sy_metric* metric = nullptr;
+  ASSERT_EQ(metrics.declare_gauge(this, "p", "odd", "In µs.\nK\xe4se\\x", &metric), SY_OK);
+  EXPECT_THAT(metrics.text(), HasSubstr("# HELP switchyard_p_odd In µs. K?se/x\n"));
+}
+
 TEST(Metrics, BelongToTheirOwner) {
   Metrics metrics;
   const int first = 1;
