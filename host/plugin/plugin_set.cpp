@@ -209,10 +209,11 @@ bool uses(const Manifest& consumer, const Manifest& provider) {
   });
 }
 
-/// By the generation that serves or by the one that is to follow it, of either.
+/// By the generation that serves, by the one that is to follow it or by the one that may come back,
+/// of either.
 bool share_interfaces(const Generations& one, const Generations& other) {
-  for (const auto* a : {&one.serving(), one.candidate()}) {
-    for (const auto* b : {&other.serving(), other.candidate()}) {
+  for (const auto* a : {&one.serving(), one.candidate(), one.warm()}) {
+    for (const auto* b : {&other.serving(), other.candidate(), other.warm()}) {
       if (a == nullptr || b == nullptr || a->manifest() == nullptr || b->manifest() == nullptr)
         continue;
       if (uses(*a->manifest(), *b->manifest()) || uses(*b->manifest(), *a->manifest())) return true;

@@ -250,6 +250,9 @@ constexpr std::array kSentences{
         "generation {} failed {} of its {} connections within {} of {}, and swap.errors is {} in a "
         "hundred"},
     Sentence{NotRestarted, "plugin {}, which is restarted with it, was not: {}"},
+    Sentence{NotRestartable, "is not swapped, for its users are restarted with it: {}"},
+    Sentence{
+        RestartedAnew, "generation {} had started before plugin {} changed: another is started"},
     Sentence{TakenBack, "generation {} was taken back"},
     Sentence{
         TakenBackAlready,

@@ -107,6 +107,8 @@ enum class RefusalCode : std::uint8_t {
   ProcessEnded,
   TooManyErrors,
   NotRestarted,
+  NotRestartable,
+  RestartedAnew,
   TakenBack,
   TakenBackAlready,
   NothingSoundBehind,

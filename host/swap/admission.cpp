@@ -14,16 +14,22 @@ std::string listed(const std::vector<std::string>& all) {
 
 } // namespace
 
-std::optional<Refusal> not_now(
-    const SwapStanding& plugin, std::span<const SwapStanding> related, const SwapConfig& limits) {
-  if (plugin.phase && *plugin.phase != SwapPhase::Window)
-    return refuse(SwapUnderWay, plugin.name, {});
+std::optional<Refusal>
+busy_relative(std::string_view plugin, std::span<const SwapStanding> related) {
   for (const auto& other : related) {
     if (!other.phase) continue;
     const auto* doing =
         *other.phase == SwapPhase::Window ? "is in its rollback window" : "is being swapped";
-    return refuse(SwapRelated, plugin.name, {other.name, doing});
+    return refuse(SwapRelated, plugin, {other.name, doing});
   }
+  return std::nullopt;
+}
+
+std::optional<Refusal> not_now(
+    const SwapStanding& plugin, std::span<const SwapStanding> related, const SwapConfig& limits) {
+  if (plugin.phase && *plugin.phase != SwapPhase::Window)
+    return refuse(SwapUnderWay, plugin.name, {});
+  if (auto busy = busy_relative(plugin.name, related)) return busy;
   if (!plugin.registered_for_good.empty())
     return refuse(SwapRegistrant, plugin.name, {plugin.registered_for_good});
   if (const auto& [interface, user] = plugin.pinned; !user.empty())

@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -27,6 +28,10 @@ struct SwapStanding {
                                     ///< exchange registrations
   std::pair<std::string, std::string> pinned; ///< interface, and the user that wants it so
 };
+
+/// The refusal of `plugin` for one of `related` whose swap has not ended. Pure.
+[[nodiscard]] std::optional<Refusal>
+busy_relative(std::string_view plugin, std::span<const SwapStanding> related);
 
 /// Why `plugin` is not to be swapped now; nothing when it may be. `related` use its interfaces or
 /// it uses theirs, at first or second hand. Pure.

@@ -71,6 +71,8 @@ struct Swaps::State {
 
   [[nodiscard]] SwapStanding standing(const Generations& plugin) const;
   [[nodiscard]] std::optional<Refusal> not_now(const Generations& plugin) const;
+  [[nodiscard]] std::vector<SwapStanding> related(const Generations& plugin) const;
+  [[nodiscard]] std::optional<Refusal> no_restart_now(const Generations& provider) const;
   [[nodiscard]] std::optional<Refusal> no_swap_now(const Generations& plugin) const;
   std::shared_ptr<Swap> begin(
       Generations& plugin,
@@ -87,7 +89,7 @@ struct Swaps::State {
 /// One of them, from its begin to its end.
 class Swaps::Swap : public std::enable_shared_from_this<Swap> {
 public:
-  /// `failed` is told when it ends before the flip.
+  /// Of a user that is restarted, `failed` is told when it is refused, before the flip or after.
   Swap(
       State& swaps,
       Generations& plugin,
@@ -181,6 +183,9 @@ OrRefusal<void> Swaps::Swap::perform() {
     return verified;
   }
   case SwapPhase::Plan: {
+    if (!failed_) { // only now is it known what the new one uses and provides
+      if (auto busy = busy_relative(plugin_.name(), swaps_.related(plugin_))) return *busy;
+    }
     exclusive_ = HandOver::needed(plugin_);
     auto fits = swaps_.around.plugins.fits(plugin_);
     if (fits && canary_) fits = Canary::possible(plugin_);
@@ -279,6 +284,7 @@ void Swaps::Swap::report_canary() {
 void Swaps::Swap::open_window() {
   const auto watched = plugin_.warm() != nullptr && !exclusive_ && !rollback_;
   const auto window = watched ? swaps_.around.config.swap.window : std::chrono::milliseconds{0};
+  swaps_.undone.erase(&plugin_);
   // The disk knows it before the operator does.
   has_window_ = window.count() != 0;
   if (has_window_) {
@@ -396,7 +402,7 @@ void Swaps::Swap::end(const Refusal& why) {
   }
   const auto kept = shared_from_this();
   swaps_.current.erase(&plugin_);
-  if (phase_ == SwapPhase::Failed && failed_) failed_(why);
+  if (bad && failed_ && why.code != TakenBack && why.code != RestartedAnew) failed_(why);
 }
 
 SwapStanding Swaps::State::standing(const Generations& plugin) const {
@@ -428,10 +434,30 @@ SwapStanding Swaps::State::standing(const Generations& plugin) const {
 
 std::optional<Refusal> Swaps::State::not_now(const Generations& plugin) const {
   if (!wanted) return refuse(ServerEnds, plugin.name(), {});
-  std::vector<SwapStanding> related;
+  if (auto refusal = host::not_now(standing(plugin), related(plugin), around.config.swap))
+    return refusal;
+  return no_restart_now(plugin);
+}
+
+std::vector<SwapStanding> Swaps::State::related(const Generations& plugin) const {
+  std::vector<SwapStanding> all;
   for (const auto* other : around.plugins.related(plugin))
-    related.push_back(standing(*other));
-  return host::not_now(standing(plugin), related, around.config.swap);
+    all.push_back(standing(*other));
+  return all;
+}
+
+/// What keeps a user from being swapped that would be restarted, at first or second hand.
+std::optional<Refusal> Swaps::State::no_restart_now(const Generations& provider) const {
+  std::vector<const Generations*> restarted{&provider};
+  for (std::size_t at = 0; at < restarted.size(); ++at) {
+    for (const auto& user : users_of(*restarted[at], around.plugins, OnSwap::Restart)) {
+      if (std::ranges::find(restarted, user.plugin) != restarted.end()) continue;
+      restarted.push_back(user.plugin);
+      if (const auto refusal = host::not_now(standing(*user.plugin), {}, around.config.swap))
+        return refuse(NotRestartable, provider.name(), {refusal->text});
+    }
+  }
+  return std::nullopt;
 }
 
 /// Unlike a reload, a swap is undone when a loop does not follow, and its code could never leave.
@@ -465,9 +491,15 @@ void Swaps::State::restart_users(
   for (const auto& user : users_of(provider, around.plugins, OnSwap::Restart)) {
     if (std::ranges::find(begun, user.plugin) != begun.end()) continue;
     begun.push_back(user.plugin);
-    // One that is on its way already will find the provider that serves by then.
-    const auto open = current.find(user.plugin);
-    if (open != current.end() && open->second->phase() != SwapPhase::Window) continue;
+    if (const auto open = current.find(user.plugin); open != current.end()) {
+      const auto under_way = open->second;
+      if (under_way->phase() <= SwapPhase::Start) continue; // it will find the one that serves
+      const auto number = std::to_string(under_way->generation());
+      if (under_way->phase() != SwapPhase::Window)
+        under_way->happen(
+            SwapEvent::Refused,
+            refuse(RestartedAnew, user.plugin->name(), {number, provider.name()}));
+    }
     auto& plugin = *around.plugins.find(user.plugin->name());
     begin(plugin, plugin.again(), std::nullopt, [failed, &plugin, &provider](const Refusal& why) {
       failed(refuse(NotRestarted, provider.name(), {plugin.name(), why.text}));

@@ -11,7 +11,10 @@ std::vector<InterfaceUser> users_of(const Generations& provider, const PluginSet
   if (provided == nullptr) return found;
   for (const auto& plugin : plugins.plugins()) {
     const auto& serving = plugin->serving();
-    if (plugin.get() == &provider || serving.state() != PluginState::Serving) continue;
+    const auto handed_over =
+        serving.state() == PluginState::Quiesced && plugin->candidate() != nullptr;
+    if (plugin.get() == &provider || (serving.state() != PluginState::Serving && !handed_over))
+      continue;
     for (const auto& required : serving.manifest()->requires_) {
       if (std::ranges::find(
               provided->provides, required.interface, &ProvidedInterface::interface) ==

@@ -102,6 +102,10 @@ fixture(alarm_optional REQUIRES="test.clock/1" "REQUIRES_MORE=\",\\\"optional\\\
 foreach(on_swap restart drain_first pin)
   fixture(alarm_${on_swap} WELL REQUIRES="test.clock/1" "REQUIRES_MORE=\",\\\"on_swap\\\":\\\"${on_swap}\\\"\"")
 endforeach()
+set(restart "REQUIRES_MORE=\",\\\"on_swap\\\":\\\"restart\\\"\"")
+fixture(alarm_tiring WELL_FOR=3 REQUIRES="test.clock/1" ${restart}) # as often as it is asked before a flip
+fixture(bell WELL PROVIDES="test.bell/1" REQUIRES="test.clock/1" ${restart})
+fixture(ear_pin WELL REQUIRES="test.bell/1" "REQUIRES_MORE=\",\\\"on_swap\\\":\\\"pin\\\"\"")
 fixture(alarm_well WELL REQUIRES="test.clock/1")
 fixture(alarm_newer REQUIRES="test.clock/1" "REQUIRES_MORE=\",\\\"min_minor\\\":3\"")
 fixture(hen PROVIDES="test.hen/1" REQUIRES="test.egg/1")

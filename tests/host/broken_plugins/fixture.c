@@ -128,6 +128,7 @@ struct sy_instance {
   sy_metric* bindings;
   sy_drain_done drained;
   void* drained_context;
+  unsigned checks; /* of its health */
 };
 
 /* What a provider gives and a consumer uses. */
@@ -320,7 +321,9 @@ static sy_status health(sy_instance* instance, sy_error* error) {
       "clock=%d",
       ((const struct clock_table*)lease.table)->read(lease.provider));
   instance->interfaces->release(&lease);
-#if defined(WELL)
+#if defined(WELL_FOR)
+  return instance->checks++ < WELL_FOR ? SY_OK : failure(error, SY_INTERNAL, text);
+#elif defined(WELL)
   return SY_OK;
 #else
   return failure(error, SY_INTERNAL, text);

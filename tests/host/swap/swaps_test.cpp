@@ -200,6 +200,45 @@ TEST_F(Swapping, TakesAProviderBackWhenItsUserCannotBeRestarted) {
       outcome("clock"), HasSubstr("plugin alarm_restart, which is restarted with it, was not"));
 }
 
+TEST_F(Swapping, TakesAProviderBackWhenItsRestartedUserTurnsBad) {
+  yard.config.swap.window = 1h;
+  yard.config.swap.health_interval = 1ms;
+  start({"clock", "alarm_tiring"});
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  run_until(*context, [&] { return plugin("clock").serving().generation() == 1; });
+  EXPECT_THAT(
+      outcome("clock"), AllOf(HasSubstr("is restarted with it"), HasSubstr("was not well")));
+}
+
+TEST_F(Swapping, RestartsAUserAnewThatHasStartedWithAProviderWhichIsTakenBack) {
+  yard.config.swap.window = 1h;
+  start({"clock", "alarm_restart"});
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  auto& user = plugin("alarm_restart");
+  run_until(*context, [&] {
+    return user.candidate() != nullptr && user.candidate()->state() == PluginState::Started;
+  });
+  EXPECT_EQ(answer(swaps->take_back("clock")), "");
+  run_until(*context, [&] { return user.serving().generation() != 1; });
+  EXPECT_EQ(user.serving().generation(), 3U);
+}
+
+TEST_F(Swapping, LeavesAProviderWhoseUserIsPinnedAndWouldBeRestarted) {
+  start({"clock", "bell", "ear_pin"});
+  EXPECT_THAT(
+      answer(swaps->swap("clock", "")),
+      AllOf(HasSubstr("restarted with it: plugin bell: "), HasSubstr("wants it pinned")));
+}
+
+TEST_F(Swapping, LetsNobodyComeToNeedWhatMayBeTakenBack) {
+  yard.config.swap.window = 1h;
+  start({"one", "two"});
+  EXPECT_EQ(answer(swaps->swap("one", yard.put("clock"))), "");
+  EXPECT_THAT(
+      answer(swaps->swap("two", yard.put("alarm_well"))),
+      HasSubstr("shares interfaces with plugin one, which is in its rollback window"));
+}
+
 TEST_F(Swapping, LeavesAProviderThatAUserWantsPinned) {
   start({"clock", "alarm_pin"});
   EXPECT_THAT(
