@@ -434,6 +434,9 @@ void Reloads::Reload::leave() {
     around.records.named(plugin);
   for (const auto& plugin : plugins_.removed)
     around.records.discard(plugin);
+  for (const auto& fresh : fresh_) { // it may have been taken out while no server ran
+    if (fresh.joins) around.records.discard(fresh.name());
+  }
   std::vector<Generations*> parting; // sweep() may come in between
   for (const auto& plugin : around.plugins.parting())
     parting.push_back(plugin.get());

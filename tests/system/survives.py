@@ -4,7 +4,7 @@
 import signal
 import unittest
 
-from server import BINARY, SANITIZED, command
+from server import BINARY, SANITIZED, command, configuration
 from process import Process, settles
 from versions import VersionCase
 
@@ -207,6 +207,20 @@ class Swapped(VersionCase):
         self.write(host={"data_dir": moved})
         process = self.start()
         self.assertEqual(self.plugin()["sha256"], after)
+        process.stop()
+
+    def test_is_forgotten_when_its_plugin_is_added_anew(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.swap(self.other)
+        process.stop()
+        self.file.write_text(configuration(self.directory))
+        process = self.start()
+        self.write()
+        self.ask("reload")
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
     def test_is_said_to_stand_in_the_place_of_another_library(self):
