@@ -271,6 +271,18 @@ constexpr std::array kSentences{
         "is exclusive, like plugin {}, which is to change too, and a reload hands over one of "
         "them: "
         "reload with the change of one, then with that of the other"},
+    Sentence{
+        ReloadProvided,
+        "provides {}, as plugin {} does until this reload has ended: keep that name and change its "
+        "library, or restart the server"},
+    Sentence{
+        ReloadTwin,
+        "is exclusive and still runs as plugin {}: add it once that has been removed and has left "
+        "\"switchyard status\""},
+    Sentence{
+        ReloadPinned,
+        "provides {} to plugin {}, which wants it pinned and would start before the flip: reload "
+        "with the change of this one first"},
     Sentence{NotReloaded, "does not follow the configuration: {}"},
     Sentence{
         NothingToTakeBack,

@@ -3,6 +3,7 @@
 #include <host/plugin/staging.hpp>
 #include <host/plugin/verify.hpp>
 #include <host/reload/difference.hpp>
+#include <host/reload/overlap.hpp>
 #include <host/reload/reloads.hpp>
 #include <host/services/services.hpp>
 #include <host/swap/candidate.hpp>
@@ -324,8 +325,15 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
   routes_ = std::move(planned->routes);
   const auto problems = reloads_.around.judge(next_, routes_, warnings_);
   if (!problems.empty()) return joined(problems);
+  std::vector<const Instance*> asked_for; // other bytes alone keep nothing back: why_it_stays()
+  for (const auto& fresh : fresh_) {
+    if (!fresh.tried) asked_for.push_back(fresh.generation);
+  }
   for (auto& fresh : fresh_) {
-    if (auto fault = at(*fresh.wanted, plan_hand_over(fresh))) return fault;
+    OrRefusal<void> fits;
+    if (!fresh.tried) fits = may_overlap(*fresh.generation, asked_for, plugins_.removed, plugins());
+    if (fits) fits = plan_hand_over(fresh);
+    if (auto fault = at(*fresh.wanted, fits)) return fault;
   }
 
   for (const auto& fresh : fresh_) {

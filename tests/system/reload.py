@@ -337,6 +337,12 @@ class Together(Reload):
             numbers = counting.end()
         self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
 
+    def test_an_exclusive_plugin_does_not_run_twice(self):
+        (directory / "one").unlink(missing_ok=True)
+        server = self.start(plugins={"first": self.counter(name="one")})
+        self.write(server, plugins={"second": self.counter(name="one")})
+        self.assertIn("plugin second: is exclusive and still runs as plugin first", self.refused(server))
+
     def test_two_exclusive_plugins_one_after_the_other(self):
         for name in ("one", "two"):
             (directory / name).unlink(missing_ok=True)
@@ -351,6 +357,8 @@ class Together(Reload):
         self.assertEqual(self.reload(server), {("plugin", "first"): "changed"})
         self.write(server, plugins=changed)
         self.assertEqual(self.reload(server), {("plugin", "second"): "changed"})
+        self.write(server, plugins={"second": second})
+        self.assertEqual(self.reload(server), {("plugin", "first"): "removed", ("plugin", "second"): "changed"})
 
 
 class Refuses(Reload):

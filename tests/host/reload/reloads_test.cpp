@@ -115,6 +115,17 @@ TEST_F(Reloading, RefusesByNameWhatASwapWould) {
   EXPECT_EQ(generation("clock"), 1U);
 }
 
+TEST_F(Reloading, RefusesWhatCouldNotBeUndoneOrWouldStartWithTheWrongProvider) {
+  start({{"clock", "clock"}, {"user", "alarm_well"}});
+  write({{"watch", "clock_too"}, {"user", "alarm_well"}});
+  EXPECT_THAT(reload(), HasSubstr("plugin watch: provides test.clock/1, as plugin clock does"));
+  write({{"clock", "clock", Pin::Yes}, {"user", "alarm_well"}, {"pins", "alarm_pin"}});
+  EXPECT_THAT(reload(), HasSubstr("to plugin pins, which wants it pinned and would start"));
+  EXPECT_TRUE(plugin("user").serving().health());
+  write({{"clock", "clock"}, {"user", "alarm_well"}, {"pins", "alarm_pin"}});
+  EXPECT_EQ(reload(), "");
+}
+
 TEST_F(Reloading, LeavesEverythingWhenAnAddressIsTaken) {
   start({{"clock", "clock"}, {"user", "alarm_well"}, {"broken", "fail_in_init"}});
   EXPECT_EQ(plugin("broken").serving().state(), PluginState::Failed);

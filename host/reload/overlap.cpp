@@ -1,0 +1,72 @@
+#include <host/plugin/plugin_set.hpp>
+#include <host/reload/overlap.hpp>
+
+#include <algorithm>
+#include <string>
+
+namespace switchyard::host {
+namespace {
+
+using enum RefusalCode;
+
+bool provides(const Instance& plugin, const std::string& interface) {
+  const auto& provided = plugin.manifest()->provides;
+  return std::ranges::find(provided, interface, &ProvidedInterface::interface) != provided.end();
+}
+
+/// Leases would lead to `fresh`, and nowhere once the reload is undone.
+OrRefusal<void> takes_nothing_from(const Instance& other, const Instance& fresh) {
+  for (const auto& provided : fresh.manifest()->provides) {
+    if (provides(other, provided.interface))
+      return refuse(ReloadProvided, fresh.name(), {provided.interface, other.name()});
+  }
+  return {};
+}
+
+/// Only the next generation of the same plugin has it handed over.
+OrRefusal<void> is_no_twin_of(const Instance& other, const Instance& fresh) {
+  if (!fresh.manifest()->exclusive || other.manifest()->id != fresh.manifest()->id) return {};
+  return refuse(ReloadTwin, fresh.name(), {other.name()});
+}
+
+/// A new user starts before the flip, with the provider that is about to be replaced.
+OrRefusal<void> is_not_pinned_by(const Instance& user, const Instance& replaced) {
+  for (const auto& required : user.manifest()->requires_) {
+    if (required.on_swap == OnSwap::Pin && provides(replaced, required.interface))
+      return refuse(ReloadPinned, replaced.name(), {required.interface, user.name()});
+  }
+  return {};
+}
+
+} // namespace
+
+OrRefusal<void> may_overlap(
+    const Instance& fresh,
+    std::span<const Instance* const> all_fresh,
+    std::span<const std::string> removed,
+    const PluginSet& plugins) {
+  const auto* known = plugins.find(fresh.name());
+  const auto handed_over = known != nullptr && known->serving().state() == PluginState::Serving;
+  OrRefusal<void> fits;
+  for (const auto& plugin : plugins.plugins()) {
+    const auto& serving = plugin->serving();
+    if (serving.state() != PluginState::Serving) continue;
+    if (plugin->name() == fresh.name()) {
+      for (const auto* user : all_fresh) {
+        if (fits) fits = is_not_pinned_by(*user, serving);
+      }
+      continue;
+    }
+    if (fits) fits = takes_nothing_from(serving, fresh);
+    const auto goes = std::ranges::find(removed, plugin->name()) != removed.end();
+    if (fits && goes && !handed_over) fits = is_no_twin_of(serving, fresh);
+  }
+  for (const auto& plugin : plugins.parting()) {
+    const auto& leaves = plugin->serving();
+    if (fits && !handed_over && leaves.state() == PluginState::Draining)
+      fits = is_no_twin_of(leaves, fresh);
+  }
+  return fits;
+}
+
+} // namespace switchyard::host
