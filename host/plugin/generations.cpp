@@ -28,6 +28,9 @@ PluginOrigin Generations::file(const std::string& library) const {
 
 PluginOrigin Generations::again() const {
   auto origin = serving_->origin();
+  // The bytes that run were trusted; the keys of that time may be gone.
+  origin.config.trusted_keys.clear();
+  origin.config.sha256 = serving_->sha256();
   origin.copy = {serving_->staged(), serving_->signature()};
   return origin;
 }

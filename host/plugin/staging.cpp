@@ -69,15 +69,6 @@ std::optional<Refusal> judge_directory(const PluginSource& source, int file) {
   return std::nullopt;
 }
 
-/// The signature beside a file; empty when there is none.
-std::string read_signature(const std::string& path) {
-  const FileDescriptor file{
-      ::open((path + ".sig").c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
-  std::array<char, kSignatureSize + 1> bytes{};
-  const auto got = ::read(file.get(), bytes.data(), bytes.size());
-  return got > 0 ? std::string{bytes.data(), static_cast<std::size_t>(got)} : std::string{};
-}
-
 std::optional<Refusal> judge_file(const PluginSource& source, int file) {
   struct stat found {};
 
@@ -318,6 +309,14 @@ OrRefusal<FileDescriptor> open_library(const PluginSource& source) {
   if (auto refusal = judge_file(source, from.get())) return *std::move(refusal);
   if (auto refusal = judge_directory(source, from.get())) return *std::move(refusal);
   return from;
+}
+
+std::string read_signature(const std::string& path) {
+  const FileDescriptor file{
+      ::open((path + ".sig").c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
+  std::array<char, kSignatureSize + 1> bytes{};
+  const auto got = ::read(file.get(), bytes.data(), bytes.size());
+  return got > 0 ? std::string{bytes.data(), static_cast<std::size_t>(got)} : std::string{};
 }
 
 std::string refusal_of(const PluginSource& library, const PluginConfig& plugin) {

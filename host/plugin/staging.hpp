@@ -85,6 +85,9 @@ struct PluginSource {
 /// Opens the file, if it is one that may be taken.
 [[nodiscard]] OrRefusal<FileDescriptor> open_library(const PluginSource& source);
 
+/// The signature beside a file; empty when there is none.
+[[nodiscard]] std::string read_signature(const std::string& path);
+
 /// Why the library cannot be `plugin`; empty when it can, as far as verify_plugin sees.
 [[nodiscard]] std::string refusal_of(const PluginSource& library, const PluginConfig& plugin);
 

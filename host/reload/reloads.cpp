@@ -124,6 +124,7 @@ private:
   Fault settle_swapped();
   Fault verify(const PluginConfig& wanted, bool changed);
   std::string why_it_stays(const Generations& known, const PluginConfig& wanted);
+  [[nodiscard]] bool only_keys_differ(const Generations& known, const PluginConfig& wanted) const;
   [[nodiscard]] std::string why_untrusted(PluginConfig wanted) const;
   [[nodiscard]] std::string refusal_of_file(const PluginConfig& wanted) const;
   Fault plan();
@@ -249,6 +250,11 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
 
 Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool changed) {
   auto* known = plugins().find(wanted.name);
+  if (changed && known != nullptr && only_keys_differ(*known, wanted)) {
+    const auto why = why_untrusted(wanted);
+    if (why.empty()) return std::nullopt;
+    return next_.file + ':' + std::to_string(wanted.place.line) + ": " + why;
+  }
   if (!changed) {
     const auto& serving = known->serving();
     if (serving.state() != PluginState::Serving) {
@@ -305,6 +311,17 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
   if (const auto refusal = reloads_.around.swaps.not_now(wanted.name)) return refusal->text;
   const auto refusal = refusal_of_file(wanted);
   return refusal.empty() ? refusal : refusal + "; restart the server for it";
+}
+
+/// Then it needs no new generation, of which exclusive plugins could not all have one. With
+/// another signature it does: that is what its copy will be kept with.
+bool Reloads::Reload::only_keys_differ(const Generations& known, const PluginConfig& wanted) const {
+  auto now = *std::ranges::find(config().plugins, wanted.name, &PluginConfig::name);
+  now.trusted_keys = wanted.trusted_keys;
+  const auto& serving = known.serving();
+  const auto file = source_of(next_.host, wanted);
+  return now == wanted && serving.state() == PluginState::Serving &&
+         sha256_of(file) == serving.sha256() && read_signature(file) == serving.signature();
 }
 
 /// The files of the keys may hold others by now, under the same names. Empty: it is trusted.
@@ -386,7 +403,7 @@ Reloads::Reload::Fault Reloads::Reload::bring_up(Fresh& fresh) {
 /// It says that it is well, and answers in its protocols.
 OrRefusal<void> Reloads::Reload::prove(Instance& generation, Clock::duration paused) const {
   auto done = prove_well(generation);
-  if (done) done = prove_answers(reloads_.around.plugins, generation, paused);
+  if (done) done = prove_answers(reloads_.around.plugins, next_.swap, generation, paused);
   return done;
 }
 
@@ -425,7 +442,7 @@ Reloads::Reload::Fault Reloads::Reload::change_hands() {
 OrRefusal<void> Reloads::Reload::hand_over(Fresh& fresh) {
   auto done = begin_work(*fresh.plugin, fresh.hand_over.get());
   if (done) done = prove(*fresh.generation, fresh.hand_over->pause());
-  if (done) done = fresh.hand_over->in_time(config().swap.pause);
+  if (done) done = fresh.hand_over->in_time(next_.swap.pause);
   return done;
 }
 

@@ -195,7 +195,8 @@ OrRefusal<void> Swaps::Swap::perform() {
   case SwapPhase::Start: return candidate->stand_by();
   case SwapPhase::Activate: return begin_work(plugin_, exclusive_ ? &hand_over_ : nullptr);
   case SwapPhase::Health: return prove_well(*candidate);
-  case SwapPhase::Answer: return prove_answers(swaps_.around, *candidate, hand_over_.pause());
+  case SwapPhase::Answer:
+    return prove_answers(swaps_.around, swaps_.around.config.swap, *candidate, hand_over_.pause());
   case SwapPhase::Canary: return {}; // none was asked for
   case SwapPhase::Flip: return flip();
   default: BOOST_ASSERT(false); return {};

@@ -131,9 +131,11 @@ std::vector<std::string> trials_of(const Instance& plugin) {
   return names;
 }
 
-OrRefusal<void>
-prove_answers(const SwapSurroundings& around, const Instance& fresh, Clock::duration paused) {
-  const auto& limits = around.config.swap;
+OrRefusal<void> prove_answers(
+    const SwapSurroundings& around,
+    const SwapConfig& limits,
+    const Instance& fresh,
+    Clock::duration paused) {
   auto limit = limits.trial_timeout;
   if (paused.count() != 0)
     limit = std::min(limit, std::chrono::ceil<milliseconds>(limits.pause - paused));

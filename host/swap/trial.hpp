@@ -42,6 +42,7 @@ inline constexpr std::size_t kTrialReadMax = 65'536;
 /// not 0. Blocks the main thread for so long.
 [[nodiscard]] OrRefusal<void> prove_answers(
     const SwapSurroundings& around,
+    const SwapConfig& limits,
     const Instance& fresh,
     std::chrono::steady_clock::duration paused);
 

@@ -343,6 +343,12 @@ class Together(Reload):
         self.write(server, plugins={"second": self.counter(name="one")})
         self.assertIn("plugin second: is exclusive and still runs as plugin first", self.refused(server))
 
+    def test_a_hand_over_has_the_pause_of_the_new_file(self):
+        (directory / "one").unlink(missing_ok=True)
+        server = self.start(plugins={"first": self.counter(name="one")}, swap={"pause": "1ms"})
+        self.write(server, plugins={"first": self.counter("slow_in_take_over", "one")}, swap={"pause": "20s"})
+        self.assertEqual(self.reload(server)["plugin", "first"], "changed")
+
     def test_two_exclusive_plugins_one_after_the_other(self):
         for name in ("one", "two"):
             (directory / name).unlink(missing_ok=True)

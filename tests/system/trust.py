@@ -71,6 +71,25 @@ class Trust(VersionCase):
         self.assertRegex(self.ask("reload"), "but plugin swapped serves on, and the next start will not take it: .* is not what any key")
         process.stop()
 
+    def test_other_keys_judge_what_serves_and_start_nothing(self):
+        self.sign_all_with_a_new_key()
+        old = (self.directory / "trusted.pem").rename(self.directory / "old.pem")
+        self.write(host={"trusted_keys": [str(old)]})
+        process = self.start()
+        key, new = self.trust_a_new_key()
+        self.assertIn("is not what any key", self.ask("reload", expected=1))
+        self.write(host={"trusted_keys": [str(old), str(new)]})
+        self.ask("reload")
+        self.assertEqual(self.plugin()["generation"], 1)
+
+        for file in (self.good, self.other):
+            command("plugin", "sign", file, "--key", key)
+        self.write(host={"trusted_keys": [str(new)]})
+        self.ask("reload")
+        self.swap(self.other)
+        self.ask("plugin", "rollback", "swapped")  # to a copy that has the new signature
+        process.stop()
+
     def test_signatures(self):
         key, trusted = self.trust_a_new_key()
         self.assertIn(f"{self.good} is not signed, and host.trusted_keys asks for that", self.refused())
