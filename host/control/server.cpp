@@ -95,10 +95,13 @@ struct ControlServer::State {
 void ControlServer::Client::limit_to(
     std::chrono::milliseconds limit, const std::shared_ptr<Client>& client) {
   client->deadline.expires_after(limit);
-  client->deadline.async_wait([client](boost::system::error_code cancelled) {
+  client->deadline.async_wait([limit, client](boost::system::error_code cancelled) {
     // While something held up this thread the wait may have ended, and what it was for as well.
     const auto lifted = client->deadline.expiry() > net::steady_timer::clock_type::now();
-    if (!cancelled && !lifted) client->socket.close(cancelled);
+    if (cancelled || lifted) return;
+    // Or that has ended and not been told yet: then it is not cancelled, and lifts the next limit.
+    client->socket.cancel(cancelled);
+    limit_to(limit, client);
   });
 }
 

@@ -135,6 +135,37 @@ TEST(ControlServer, KeepsAConnectionWhileItsThreadIsHeldUp) {
   thread.join();
 }
 
+/// The limit of one line is heard of only after the next line, and a second hold-up.
+TEST(ControlServer, KeepsAConnectionThroughOneLongStepAfterAnother) {
+  const TempDir dir;
+  const auto path = dir.file("control.sock");
+  boost::asio::io_context context{1};
+  const ControlLimits limits{.timeout = 200ms};
+  std::function<void(ControlReply, int)> step = [&](const ControlReply& reply, int number) {
+    boost::asio::post(context, [&, reply, number] {
+      const auto limit_over = std::chrono::steady_clock::now() + 3 * limits.timeout / 2;
+      while (number >= 4 && std::chrono::steady_clock::now() < limit_over) {
+      }
+      if (number == 6) return reply.end(json::object{{"held", "up"}});
+      reply.say(json::object{{"phase", number}});
+      step(reply, number + 1);
+    });
+  };
+  const auto dispatch = [&](const json::object&) {
+    const ControlReply reply;
+    step(reply, 0);
+    return reply;
+  };
+  const auto server =
+      ControlServer::listen(context, path, ControlServer::Dispatch{dispatch}, limits);
+  ASSERT_TRUE(server);
+  const auto work = boost::asio::make_work_guard(context);
+  std::thread thread{[&] { context.run(); }};
+  EXPECT_TRUE(answer_to(path, "{}\n").ends_with("{\"held\":\"up\"}\n"));
+  context.stop();
+  thread.join();
+}
+
 /// Somebody who waited for too long may have asked another server since.
 TEST(ControlServer, BeginsNothingForWhoHasGone) {
   const TempDir dir;
