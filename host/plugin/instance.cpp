@@ -499,6 +499,11 @@ void Instance::announce(bool again) const {
           " generation=" + std::to_string(s.generation) + " sha256=" + s.file->sha256());
 }
 
+void Instance::reclaim_leases() {
+  BOOST_ASSERT(state_->state == PluginState::Serving);
+  static_cast<void>(state_->interfaces->publish()); // its place was kept
+}
+
 void Instance::stand_aside() noexcept {
   BOOST_ASSERT(state_->state == PluginState::Serving || state_->state == PluginState::Quiesced);
   state_->services->serves = false;

@@ -150,6 +150,9 @@ public:
   OrRefusal<void> publish_quietly();
   void announce(bool again = false) const;
 
+  /// Leases lead to a Serving one again, after another plugin has published the same interfaces.
+  void reclaim_leases();
+
   /// Serving → Warm: another generation has published. A Quiesced one stays that.
   void stand_aside() noexcept;
 

@@ -272,10 +272,6 @@ constexpr std::array kSentences{
         "them: "
         "reload with the change of one, then with that of the other"},
     Sentence{
-        ReloadProvided,
-        "provides {}, as plugin {} does until this reload has ended: keep that name and change its "
-        "library, or restart the server"},
-    Sentence{
         ReloadTwin,
         "is exclusive and still runs as plugin {}: add it once that has been removed and has left "
         "\"switchyard status\""},

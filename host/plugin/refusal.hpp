@@ -115,7 +115,6 @@ enum class RefusalCode : std::uint8_t {
   ServerEnds,
   ReloadUnderWay,
   ReloadExclusive,
-  ReloadProvided,
   ReloadTwin,
   ReloadPinned,
   NotReloaded,

@@ -1,5 +1,6 @@
 #include <host/plugin/plugin_set.hpp>
 #include <host/reload/overlap.hpp>
+#include <host/swap/users.hpp>
 
 #include <algorithm>
 #include <string>
@@ -14,11 +15,16 @@ bool provides(const Instance& plugin, const std::string& interface) {
   return std::ranges::find(provided, interface, &ProvidedInterface::interface) != provided.end();
 }
 
-/// Leases would lead to `fresh`, and nowhere once the reload is undone.
-OrRefusal<void> takes_nothing_from(const Instance& other, const Instance& fresh) {
-  for (const auto& provided : fresh.manifest()->provides) {
-    if (provides(other, provided.interface))
-      return refuse(ReloadProvided, fresh.name(), {provided.interface, other.name()});
+/// What `fresh` provides in the place of `other`, which has another name, is swapped all the same.
+OrRefusal<void> takes_nothing_pinned(
+    const Generations& other,
+    const Instance& fresh,
+    std::span<const std::string> removed,
+    const PluginSet& plugins) {
+  for (const auto& user : users_of(other, plugins, OnSwap::Pin)) {
+    const auto& name = user.plugin->name();
+    if (provides(fresh, user.interface) && std::ranges::find(removed, name) == removed.end())
+      return refuse(SwapPinned, other.name(), {user.interface, name});
   }
   return {};
 }
@@ -57,7 +63,7 @@ OrRefusal<void> may_overlap(
       }
       continue;
     }
-    if (fits) fits = takes_nothing_from(serving, fresh);
+    if (fits) fits = takes_nothing_pinned(*plugin, fresh, removed, plugins);
     const auto goes = std::ranges::find(removed, plugin->name()) != removed.end();
     if (fits && goes && !handed_over) fits = is_no_twin_of(serving, fresh);
   }

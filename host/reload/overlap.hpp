@@ -11,7 +11,7 @@ class Instance;
 class PluginSet;
 
 /// Whether `fresh`, verified and one of `all_fresh` of a reload, can be brought up while what is in
-/// `plugins` is still there, those that are to be `removed` too, and be taken away again: that the
+/// `plugins` is still there, those that are to be `removed` too: that the
 /// file fits in itself does not tell.
 [[nodiscard]] OrRefusal<void> may_overlap(
     const Instance& fresh,

@@ -381,8 +381,8 @@ OrRefusal<void> Reloads::Reload::plan_hand_over(Fresh& fresh) {
   return HandOver::possible(*fresh.plugin);
 }
 
-/// Up to where it could serve. One that joins gives its interfaces already: nobody else has them,
-/// and those that come after it may need them.
+/// Up to where it could serve. One that joins gives its interfaces already, even those of one that
+/// is to go: those that come after it may need them.
 Reloads::Reload::Fault Reloads::Reload::bring_up(Fresh& fresh) {
   auto& generation = *fresh.generation;
   if (fresh.joins) {
@@ -487,6 +487,9 @@ std::string Reloads::Reload::undo(const std::string& why) {
       change_hands_back(plugin);
       reloads_.depart(plugin, unwanted);
     }
+  }
+  for (const auto& plugin : plugins().plugins()) { // one that joins may have come in its place
+    if (plugin->serving().state() == PluginState::Serving) plugin->serving().reclaim_leases();
   }
   for (auto fresh = fresh_.rbegin(); fresh != fresh_.rend(); ++fresh) {
     auto& plugin = *fresh->plugin;

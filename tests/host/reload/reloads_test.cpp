@@ -115,15 +115,23 @@ TEST_F(Reloading, RefusesByNameWhatASwapWould) {
   EXPECT_EQ(generation("clock"), 1U);
 }
 
-TEST_F(Reloading, RefusesWhatCouldNotBeUndoneOrWouldStartWithTheWrongProvider) {
+TEST_F(Reloading, ThatFailsLeadsBackFromAProviderOfAnotherName) {
   start({{"clock", "clock"}, {"user", "alarm_well"}});
   write({{"watch", "clock_too"}, {"user", "alarm_well"}});
-  EXPECT_THAT(reload(), HasSubstr("plugin watch: provides test.clock/1, as plugin clock does"));
+  cannot_bind = "the address is taken";
+  EXPECT_EQ(reload(), cannot_bind);
+  EXPECT_TRUE(plugin("user").serving().health()) << "it reaches its clock";
+}
+
+TEST_F(Reloading, KeepsAProviderThatIsPinnedOrIsAboutToBe) {
+  start({{"clock", "clock"}, {"user", "alarm_well"}});
   write({{"clock", "clock", Pin::Yes}, {"user", "alarm_well"}, {"pins", "alarm_pin"}});
   EXPECT_THAT(reload(), HasSubstr("to plugin pins, which wants it pinned and would start"));
   EXPECT_TRUE(plugin("user").serving().health());
   write({{"clock", "clock"}, {"user", "alarm_well"}, {"pins", "alarm_pin"}});
   EXPECT_EQ(reload(), "");
+  write({{"watch", "clock_too"}, {"user", "alarm_well"}, {"pins", "alarm_pin"}});
+  EXPECT_THAT(reload(), HasSubstr("to plugin pins, which wants it pinned: stop"));
 }
 
 TEST_F(Reloading, LeavesEverythingWhenAnAddressIsTaken) {
