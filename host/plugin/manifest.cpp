@@ -334,6 +334,11 @@ boost::system::result<Manifest, ManifestFault> parse_manifest(std::string_view t
   }
 }
 
+bool provides(const Manifest& manifest, std::string_view interface) {
+  return std::ranges::find(manifest.provides, interface, &ProvidedInterface::interface) !=
+         manifest.provides.end();
+}
+
 std::vector<std::string> required_ids(const Manifest& manifest) {
   std::vector<std::string> ids;
   for (const auto& required : manifest.requires_)

@@ -92,6 +92,9 @@ struct Manifest {
 /// The ids of the interfaces that it requires.
 [[nodiscard]] std::vector<std::string> required_ids(const Manifest& manifest);
 
+/// Whether it provides the interface of this id, in whatever minor.
+[[nodiscard]] bool provides(const Manifest& manifest, std::string_view interface);
+
 /// No note is longer than this; in bytes.
 inline constexpr std::size_t kManifestSizeMax = 65535;
 

@@ -131,9 +131,7 @@ struct PluginSet::State {
       for (std::size_t at = 0; at < plugins.size(); ++at) {
         const auto* manifest = serving(at).manifest();
         if (!failed(at) || manifest == nullptr) continue;
-        if (std::ranges::find(
-                manifest->provides, required.interface, &ProvidedInterface::interface) !=
-            manifest->provides.end()) {
+        if (provides(*manifest, required.interface)) {
           return refuse(
               RefusalCode::ProviderFailed,
               plugins[plugin]->name(),
@@ -203,9 +201,7 @@ const Problem* added(const std::vector<Problem>& before, const std::vector<Probl
 
 bool uses(const Manifest& consumer, const Manifest& provider) {
   return std::ranges::any_of(consumer.requires_, [&](const auto& required) {
-    return std::ranges::find(
-               provider.provides, required.interface, &ProvidedInterface::interface) !=
-           provider.provides.end();
+    return provides(provider, required.interface);
   });
 }
 

@@ -10,11 +10,6 @@ namespace {
 
 using enum RefusalCode;
 
-bool provides(const Instance& plugin, const std::string& interface) {
-  const auto& provided = plugin.manifest()->provides;
-  return std::ranges::find(provided, interface, &ProvidedInterface::interface) != provided.end();
-}
-
 /// What `fresh` provides in the place of `other`, which has another name, is swapped all the same.
 OrRefusal<void> takes_nothing_pinned(
     const Generations& other,
@@ -23,7 +18,8 @@ OrRefusal<void> takes_nothing_pinned(
     const PluginSet& plugins) {
   for (const auto& user : users_of(other, plugins, OnSwap::Pin)) {
     const auto& name = user.plugin->name();
-    if (provides(fresh, user.interface) && std::ranges::find(removed, name) == removed.end())
+    if (provides(*fresh.manifest(), user.interface) &&
+        std::ranges::find(removed, name) == removed.end())
       return refuse(SwapPinned, other.name(), {user.interface, name});
   }
   return {};
@@ -38,7 +34,7 @@ OrRefusal<void> is_no_twin_of(const Instance& other, const Instance& fresh) {
 /// A new user starts before the flip, with the provider that is about to be replaced.
 OrRefusal<void> is_not_pinned_by(const Instance& user, const Instance& replaced) {
   for (const auto& required : user.manifest()->requires_) {
-    if (required.on_swap == OnSwap::Pin && provides(replaced, required.interface))
+    if (required.on_swap == OnSwap::Pin && provides(*replaced.manifest(), required.interface))
       return refuse(ReloadPinned, replaced.name(), {required.interface, user.name()});
   }
   return {};

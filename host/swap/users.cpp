@@ -16,10 +16,7 @@ std::vector<InterfaceUser> users_of(const Generations& provider, const PluginSet
     if (plugin.get() == &provider || (serving.state() != PluginState::Serving && !handed_over))
       continue;
     for (const auto& required : serving.manifest()->requires_) {
-      if (std::ranges::find(
-              provided->provides, required.interface, &ProvidedInterface::interface) ==
-          provided->provides.end())
-        continue;
+      if (!provides(*provided, required.interface)) continue;
       found.push_back({plugin.get(), required.interface, required.optional, required.on_swap});
     }
   }
