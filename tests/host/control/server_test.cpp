@@ -106,46 +106,51 @@ TEST(ControlServer, ClosesAConnectionThatSaysNothing) {
   EXPECT_EQ(answer_to(path, "{\"half\":"), "");
 }
 
-// A step of a swap may hold up the thread for longer than a line may take to leave.
-TEST(ControlServer, KeepsAConnectionWhileItsThreadIsHeldUp) {
+constexpr ControlLimits kHasty{.timeout = 200ms};
+
+/// Keeps this thread busy until that limit is over.
+void hold_up() {
+  const auto limit_over = std::chrono::steady_clock::now() + 2 * kHasty.timeout;
+  while (std::chrono::steady_clock::now() < limit_over) {
+  }
+}
+
+/// All that a server with that limit says to one request.
+std::string answer_of(boost::asio::io_context& context, ControlServer::Dispatch dispatch) {
   const TempDir dir;
   const auto path = dir.file("control.sock");
+  const auto server = ControlServer::listen(context, path, std::move(dispatch), kHasty);
+  if (!server) return server.error();
+  const auto work = boost::asio::make_work_guard(context);
+  const std::jthread thread{[&] { context.run(); }};
+  auto answer = answer_to(path, "{}\n");
+  context.stop();
+  return answer;
+}
+
+// A step of a swap may hold up the thread for longer than a line may take to leave.
+TEST(ControlServer, KeepsAConnectionWhileItsThreadIsHeldUp) {
   boost::asio::io_context context{1};
-  const ControlLimits limits{.timeout = 200ms};
   const auto dispatch = [&](const json::object&) {
     ControlReply reply;
-    boost::asio::post(context, [&context, &limits, reply] {
+    boost::asio::post(context, [&context, reply] {
       reply.say(json::object{{"phase", "begun"}}); // is written behind what is posted next
-      boost::asio::post(context, [&context, &limits, reply] {
-        const auto limit_over = std::chrono::steady_clock::now() + 2 * limits.timeout;
-        while (std::chrono::steady_clock::now() < limit_over) {
-        }
+      boost::asio::post(context, [&context, reply] {
+        hold_up();
         boost::asio::post(context, [reply] { reply.end(json::object{{"held", "up"}}); });
       });
     });
     return reply;
   };
-  const auto server =
-      ControlServer::listen(context, path, ControlServer::Dispatch{dispatch}, limits);
-  ASSERT_TRUE(server);
-  const auto work = boost::asio::make_work_guard(context);
-  std::thread thread{[&] { context.run(); }};
-  EXPECT_EQ(answer_to(path, "{}\n"), "{\"phase\":\"begun\"}\n{\"held\":\"up\"}\n");
-  context.stop();
-  thread.join();
+  EXPECT_EQ(answer_of(context, dispatch), "{\"phase\":\"begun\"}\n{\"held\":\"up\"}\n");
 }
 
 /// The limit of one line is heard of only after the next line, and a second hold-up.
 TEST(ControlServer, KeepsAConnectionThroughOneLongStepAfterAnother) {
-  const TempDir dir;
-  const auto path = dir.file("control.sock");
   boost::asio::io_context context{1};
-  const ControlLimits limits{.timeout = 200ms};
   std::function<void(ControlReply, int)> step = [&](const ControlReply& reply, int number) {
     boost::asio::post(context, [&, reply, number] {
-      const auto limit_over = std::chrono::steady_clock::now() + 3 * limits.timeout / 2;
-      while (number >= 4 && std::chrono::steady_clock::now() < limit_over) {
-      }
+      if (number >= 4) hold_up();
       if (number == 6) return reply.end(json::object{{"held", "up"}});
       reply.say(json::object{{"phase", number}});
       step(reply, number + 1);
@@ -156,14 +161,7 @@ TEST(ControlServer, KeepsAConnectionThroughOneLongStepAfterAnother) {
     step(reply, 0);
     return reply;
   };
-  const auto server =
-      ControlServer::listen(context, path, ControlServer::Dispatch{dispatch}, limits);
-  ASSERT_TRUE(server);
-  const auto work = boost::asio::make_work_guard(context);
-  std::thread thread{[&] { context.run(); }};
-  EXPECT_TRUE(answer_to(path, "{}\n").ends_with("{\"held\":\"up\"}\n"));
-  context.stop();
-  thread.join();
+  EXPECT_TRUE(answer_of(context, dispatch).ends_with("{\"held\":\"up\"}\n"));
 }
 
 /// Somebody who waited for too long may have asked another server since.

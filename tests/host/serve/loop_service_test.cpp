@@ -87,7 +87,8 @@ TEST_F(LoopService, CountsATimerOffOnceThatIsStoppedAsItFires) {
     EXPECT_EQ(
         plugin.loops().start_timer(plugin.host(), 0, fire, &stopping, &stopping.timer), SY_OK);
   });
-  stopping.fired.get_future().get();
+  ASSERT_EQ(
+      stopping.fired.get_future().wait_for(std::chrono::seconds{30}), std::future_status::ready);
   plugin.run([] {});
   EXPECT_EQ(plugin.services().timers, 0U);
 }
