@@ -53,7 +53,7 @@ struct Limits {
   std::chrono::milliseconds drain_timeout{30'000};   ///< from SIGTERM until connections are cut
   std::chrono::milliseconds dial_timeout{10'000};    ///< connect and TLS of a dialled connection
   std::chrono::milliseconds probe_timeout{5'000};    ///< a plugin's trial in a child process
-  std::chrono::milliseconds control_timeout{10'000}; ///< one control call into a plugin
+  std::chrono::milliseconds control_timeout{10'000}; ///< of a control call, and of a stuck loop
   std::chrono::microseconds spin{100}; ///< a loop polls this long at most before it sleeps
   std::chrono::milliseconds restart_wait{2'000};   ///< a connection waits for an isolated plugin
   std::chrono::milliseconds restart_delay{10'000}; ///< between two starts of one that crashes
