@@ -4,6 +4,7 @@
 #include <plugins/grpc/refusal.hpp>
 #include <plugins/grpc/server.hpp>
 
+#include <absl/base/internal/sysinfo.h>
 #include <absl/synchronization/mutex.h>
 #include <boost/assert.hpp>
 #include <grpc/grpc_posix.h>
@@ -163,6 +164,10 @@ void start_library() noexcept {
   // Debian's Abseil is built for debugging: it notes the order of all locks, under a lock of its
   // own.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+  // Left to itself Abseil finds this out when two threads first wait for one lock, and leaves
+  // ENOENT in errno. gRPC 1.51 takes locks between connect() and its look at errno: the call would
+  // fail.
+  static_cast<void>(absl::base_internal::NominalCPUFrequency());
   ::grpc_init();
 }
 

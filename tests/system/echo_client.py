@@ -1,6 +1,11 @@
 """The service of tests/peer/grpc_echo by python3-grpcio (Debian's python3 has it), its messages spelled out here."""
 
+import ctypes
+
 import grpc
+
+# Abseil's NominalCPUFrequency(), before any channel is made: start_library() in plugins/grpc/server.cpp says why.
+ctypes.CDLL("libabsl_base.so.20220623")._ZN4absl7debian313base_internal19NominalCPUFrequencyEv()
 
 SERVICE = "switchyard.test.v1.Echo"
 UNLIMITED = [("grpc.max_receive_message_length", -1), ("grpc.max_send_message_length", -1), ("grpc.use_local_subchannel_pool", 1)]

@@ -108,7 +108,7 @@ class Interfaces(unittest.TestCase):
             command("plugin", "rollback", "grpc", "--socket", server.socket)
             self.alone(server, "grpc")
             before = calls.count
-            self.assertTrue(settles(lambda: calls.count > before + 100))
+            self.assertTrue(settles(lambda: calls.count > before + 100 or calls.errors))
             self.assertEqual(calls.end(), [])
 
     def test_streams_and_blocked_queries_end_complete(self):
