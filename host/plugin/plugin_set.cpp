@@ -188,12 +188,22 @@ struct PluginSet::State {
   }
 };
 
+/// Of a listener the sentence lists what there is, and so changes with any plugin.
+bool is_same(const RouteProblem& one, const RouteProblem& other) {
+  return one.plugin ? one.refusal == other.refusal : one.listener == other.listener;
+}
+
+template <class Problem>
+bool is_same(const Problem& one, const Problem& other) {
+  return one.refusal == other.refusal;
+}
+
 /// What is wrong in `after` and was not in `before`.
 template <class Problem>
 const Problem* added(const std::vector<Problem>& before, const std::vector<Problem>& after) {
   for (const auto& problem : after) {
     const auto known =
-        std::ranges::any_of(before, [&](const auto& p) { return p.refusal == problem.refusal; });
+        std::ranges::any_of(before, [&](const auto& p) { return is_same(p, problem); });
     if (!known) return &problem;
   }
   return nullptr;
@@ -301,15 +311,13 @@ OrRefusal<PluginSet::Succession> PluginSet::fits(const Config& next) const {
   }
   succession.routes = std::move(routing.table);
   // A listener whose plugin was refused at the start is not the fault of what comes now.
-  auto problem = routing.problems.begin();
-  for (const auto& listener : next.listeners) {
-    if (listener.protocol.empty() || succession.routes.by_protocol(listener.protocol) != nullptr)
-      continue;
+  for (const auto& problem : routing.problems) {
+    const auto& listener =
+        *std::ranges::find(next.listeners, problem.listener, &ListenerConfig::name);
     const auto before = std::ranges::find(s.config.listeners, listener.name, &ListenerConfig::name);
-    const auto& refusal = (problem++)->refusal;
     if (before == s.config.listeners.end() || before->protocol != listener.protocol ||
         s.dispatch->routes.by_protocol(listener.protocol) != nullptr)
-      return refusal;
+      return problem.refusal;
   }
   const auto planned = start_order(next, manifests, out);
   if (!planned.problems.empty()) return planned.problems.front().refusal;

@@ -89,6 +89,20 @@ taken(const Config& config, const std::vector<Route>& routes, const std::vector<
   return std::nullopt;
 }
 
+/// The end of a sentence that lists protocols: the plugins whose own are not among them.
+std::string unheard(
+    const Config& config,
+    std::span<const Manifest* const> manifests,
+    const std::vector<RouteProblem>& problems) {
+  std::string names;
+  for (std::size_t number = 0; number < manifests.size(); ++number) {
+    const auto refused = std::ranges::count(problems, number, &RouteProblem::plugin) != 0;
+    if (refused || manifests[number] == nullptr)
+      names += (names.empty() ? "" : ", ") + config.plugins[number].name;
+  }
+  return names.empty() ? names : "; but a plugin that is refused may have it: " + names;
+}
+
 } // namespace
 
 RouteTable::RouteTable(std::vector<Route> routes) : routes_{std::move(routes)} {
@@ -129,6 +143,7 @@ Routing make_routes(const Config& config, std::span<const Manifest* const> manif
     }
   }
 
+  const auto others = unheard(config, manifests, routing.problems);
   for (const auto& listener : config.listeners) {
     if (listener.protocol.empty()) continue;
     if (std::ranges::find(all, listener.protocol, &Route::protocol) != all.end()) continue;
@@ -140,7 +155,8 @@ Routing make_routes(const Config& config, std::span<const Manifest* const> manif
              {at(config, listener.place),
               listener.name,
               listener.protocol,
-              listed(all, &Route::protocol)})});
+              listed(all, &Route::protocol) + others}),
+         listener.name});
   }
   routing.table = RouteTable{std::move(all)};
   return routing;

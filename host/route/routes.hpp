@@ -59,6 +59,7 @@ private:
 struct RouteProblem {
   std::optional<std::size_t> plugin;
   Refusal refusal;
+  std::string listener{}; ///< its name, then
 };
 
 struct Routing {

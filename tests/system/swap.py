@@ -226,6 +226,19 @@ class GivenUp(Swap):
                     self.assertIn(sentence, why)
 
 
+class RefusedAtTheStart(Swap):
+    def test_come_one_by_one_while_a_listener_lacks_its_own(self):
+        with Server(
+            host={"on_plugin_failure": "continue"},
+            listeners=[{"name": "server", "address": "127.0.0.1:0"}, {"name": "own", "address": "127.0.0.1:0", "protocol": "test.swapped"}],
+            plugins={name: {"library": version("missing")} for name in ("netrpc", "swapped")},
+        ) as server:
+            self.swap(server, "netrpc", version("netrpc"))
+            self.swap(server, "swapped", version("swapped_good"))
+            with wire.dial(server.addresses["own"]) as connection:
+                self.assertEqual(wire.read_to_end(connection), b"good\n")
+
+
 class Windows(Swap):
     def test_a_file_that_is_none_leaves_it_open(self):
         with Server(swap={"window": "60s"}, plugins={"swapped": {"library": version("swapped_good")}}) as server:

@@ -128,6 +128,18 @@ TEST(Routes, AreWhatListenersCanName) {
       "netrpc.single, netrpc.multi, grpc.internal, grpc.external");
 }
 
+TEST(Routes, BlameNoListenerForAPluginThatIsRefused) {
+  Two two;
+  two.config.listeners = {{"grpc", "127.0.0.1:2", "grpc.external", false, false, false, {2}}};
+  const Manifest* manifests[] = {&two.netrpc, nullptr};
+  const auto problems = make_routes(two.config, manifests).problems;
+  ASSERT_EQ(problems.size(), 1U);
+  EXPECT_EQ(problems[0].listener, "grpc");
+  EXPECT_THAT(
+      problems[0].refusal.text,
+      testing::EndsWith("netrpc.multi; but a plugin that is refused may have it: grpc"));
+}
+
 TEST(Routes, LeaveOutAPluginWithoutAManifest) {
   const Two two;
   const Manifest* manifests[] = {nullptr, &two.grpc};
