@@ -511,7 +511,7 @@ void Reloads::Reload::abandon(const std::string& why) {
   const auto lost = undo(why);
   const auto& said = lost.empty() ? why : lost;
   const auto* kept = lost.empty() ? "everything stays as it was: " : "but ";
-  if (!dry_run_) reloads_.around.ended(true, "not reloaded, " + (kept + said));
+  if (!dry_run_) reloads_.around.ended(ReloadEnd::Failed, "not reloaded, " + (kept + said));
   reply_.end(failure(said));
   reloads_.around.swaps.hold(false);
   reloads_.current = nullptr; // perhaps the last hold on this but the caller's
@@ -534,10 +534,10 @@ void Reloads::Reload::finish() {
     static_cast<void>(undo({})); // nobody has let go
   } else {
     for (const auto& warning : warnings_)
-      reloads_.around.ended(true, "reloaded, but " + warning);
+      reloads_.around.ended(ReloadEnd::DoneBut, "reloaded, but " + warning);
     const auto* certificates = next_.tls ? "certificates reloaded, " : "";
     reloads_.around.ended(
-        false, "reloaded " + next_.file + ": " + certificates + summary(changes_));
+        ReloadEnd::Done, "reloaded " + next_.file + ": " + certificates + summary(changes_));
   }
   reply_.end(std::move(answer));
   reloads_.around.swaps.hold(false);
@@ -556,7 +556,8 @@ Reloads::~Reloads() = default;
 ControlReply Reloads::reload(Swapped swapped, bool dry_run) {
   auto& s = *state_;
   const auto refused = [&](const std::string& why) {
-    if (!dry_run) s.around.ended(true, "not reloaded, everything stays as it was: " + why);
+    if (!dry_run)
+      s.around.ended(ReloadEnd::Failed, "not reloaded, everything stays as it was: " + why);
     return failure(why);
   };
   if (!s.wanted) return refused("the server stops");

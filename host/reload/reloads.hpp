@@ -18,6 +18,8 @@ namespace switchyard::host {
 
 class Swaps;
 
+enum class ReloadEnd : std::uint8_t { Done, DoneBut, Failed };
+
 /// What reloads need of the server; all of it outlives them.
 struct ReloadSurroundings {
   /// Everything follows what was prepared, from now on; a sentence when a loop is stuck.
@@ -38,7 +40,7 @@ struct ReloadSurroundings {
       prepare;
 
   /// How each of them has ended, for the log.
-  std::function<void(bool failed, const std::string& line)> ended;
+  std::function<void(ReloadEnd how, const std::string& line)> ended;
 };
 
 /// What becomes of versions that `plugin swap` has put in the place of those in the file.

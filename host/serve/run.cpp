@@ -64,6 +64,11 @@ bool is_same(const std::string& one, const std::string& other) {
                 : same;
 }
 
+spdlog::level::level_enum level_of(ReloadEnd how) {
+  if (how == ReloadEnd::Done) return spdlog::level::info;
+  return how == ReloadEnd::DoneBut ? spdlog::level::warn : spdlog::level::err;
+}
+
 /// `status` with what is remembered of plugins that were swapped.
 json::object with_records(json::object status, const SwapRecords& records) {
   for (auto& each : status.at("plugins").as_array()) {
@@ -207,8 +212,8 @@ public:
           return server_.judge(next, routes, warnings);
         },
         [this](const Config& next, const RouteTable& routes) { return prepare(next, routes); },
-        [this](bool failed, const std::string& line) {
-          log_->log(failed ? spdlog::level::err : spdlog::level::info, "{}", line);
+        [this](ReloadEnd how, const std::string& line) {
+          log_->log(level_of(how), "{}", line);
           if (!draining_) tell_supervisor("READY=1");
         }});
     const auto post = [context = context_](std::function<void()> run) {

@@ -228,7 +228,7 @@ class Swapped(VersionCase):
         self.swap(self.other)
         third = self.install(self.another("third.so"), self.good.name)
         process.signal(signal.SIGHUP)
-        process.wait_for_line(f'reloaded, but plugin swapped keeps the version that plugin swap has brought; .* takes "{third}"')
+        process.wait_for_line(f'warning .*reloaded, but plugin swapped keeps the version that plugin swap has brought; .* takes "{third}"')
         process.stop()
         process = self.start()
         self.assertRegex(process.log, f'plugin swapped: version 1.0.0 .* is started in the place of "{third}"')

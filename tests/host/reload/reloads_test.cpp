@@ -68,7 +68,7 @@ protected:
           if (!cannot_bind.empty()) return std::vector{cannot_bind};
           return ReloadSurroundings::Follow{[this] { return stuck; }};
         },
-        [this](bool, const std::string& line) { said.push_back(line); }});
+        [this](ReloadEnd, const std::string& line) { said.push_back(line); }});
   }
 
   /// The sentence of a refusal, or "".
