@@ -1,7 +1,7 @@
+#include "offline.hpp"
 #include "report.hpp"
 
 #include <host/config/parse.hpp>
-#include <host/plugin/plugin_set.hpp>
 #include <host/tls/contexts.hpp>
 
 #include <boost/json/array.hpp>
@@ -12,8 +12,10 @@ namespace switchyard::host {
 ExitCode check(const Target& target) {
   const auto config = load(target.config);
   if (!config) return report(target.output, config.error());
-  auto wrong = refusals(config->file, check_plugins(*config));
-  boost::json::array warnings; // of what does not keep a server from starting
+  const auto plugins = forecast(*config);
+  auto wrong = refusals(config->file, plugins.problems);
+  // Of what does not keep a server from starting.
+  boost::json::array warnings(plugins.warnings.begin(), plugins.warnings.end());
   if (config->tls) {
     const auto tls = TlsContexts::load(&*config->tls, {});
     if (!tls) {

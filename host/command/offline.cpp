@@ -1,10 +1,14 @@
 #include "offline.hpp"
 
 #include <host/plugin/plugin_set.hpp>
+#include <host/swap/swap_records.hpp>
 
 #include <boost/json/object.hpp>
+#include <sys/stat.h>
 
 #include <string>
+#include <unistd.h>
+#include <utility>
 
 namespace switchyard::host {
 namespace {
@@ -22,8 +26,36 @@ std::string why(const std::string& name, const std::vector<std::string>& sentenc
 
 } // namespace
 
+Forecast forecast(const Config& config) {
+  auto configured = check_plugins(config);
+  const auto file = config.host.data_dir + "/swapped.json";
+
+  struct stat found {};
+
+  if (::stat(file.c_str(), &found) != 0) return {std::move(configured), {}};
+  if (found.st_uid != ::geteuid()) { // root is not to run what the server's user can write
+    return {
+        std::move(configured),
+        {"versions that " + file + " may put in the place of these are judged for user " +
+         std::to_string(found.st_uid) + " only"}};
+  }
+  auto records = SwapRecords::open(config.host.data_dir);
+  if (!records) {
+    configured.push_back(records.error());
+    return {std::move(configured), {}};
+  }
+  auto started = config;
+  auto warnings = records->overlay(started);
+  if (started.plugins == config.plugins) return {std::move(configured), std::move(warnings)};
+  auto problems = check_plugins(started);
+  records->add_way_out(started, problems);
+  for (const auto& problem : configured)
+    warnings.push_back("without what plugin swap has brought: " + problem);
+  return {std::move(problems), std::move(warnings)};
+}
+
 boost::json::array plugins_offline(const Config& config) {
-  const auto sentences = check_plugins(config);
+  const auto sentences = forecast(config).problems;
   boost::json::array plugins;
   for (const auto& plugin : config.plugins) {
     plugins.push_back(boost::json::object{

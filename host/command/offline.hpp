@@ -4,10 +4,23 @@
 
 #include <boost/json/array.hpp>
 
+#include <string>
+#include <vector>
+
 namespace switchyard::host {
 
+/// What a start would come to, a sentence each.
+struct Forecast {
+  std::vector<std::string> problems; ///< that keep a server from taking all plugins
+  std::vector<std::string> warnings;
+};
+
+/// Tries the plugins that the next start would take: those of `config`, or in their place what
+/// `plugin swap` has left in its data_dir. Changes nothing there.
+[[nodiscard]] Forecast forecast(const Config& config);
+
 /// What can be said of the plugins of `config` while no server runs: name, library, the state "not
-/// running" and, where the plugin would be refused, why. Tries each plugin as `check` does.
+/// running" and, where the plugin would be refused, why. By forecast().
 [[nodiscard]] boost::json::array plugins_offline(const Config& config);
 
 } // namespace switchyard::host

@@ -184,9 +184,18 @@ public:
       if (const auto sentence = records_->crashed(*crash)) log_->error("{}", *sentence);
     }
     if (!install_crash_box(file)) log_->warn("a crash would leave no record: {}", file);
+    for (const auto& plugin : config.plugins) // the process has ended within the window
+      static_cast<void>(records_->taken_back(plugin.name));
     for (const auto& sentence : records_->overlay(config))
       log_->warn("{}", sentence);
     return std::nullopt;
+  }
+
+  /// After recall(). What keeps the server from starting, a sentence each.
+  std::vector<std::string> start() {
+    auto problems = server_.start();
+    records_->add_way_out(config_, problems);
+    return problems;
   }
 
   /// Returns when the server, which has started, has drained, or has had the time to.
@@ -346,7 +355,7 @@ int run(const Config& config, const Complain& complain) {
   } else if (auto unusable = control.recall(server.config())) {
     problems.push_back(std::move(*unusable));
   } else {
-    problems = server.start();
+    problems = control.start();
   }
   const int code = problems.empty() ? EXIT_SUCCESS : EXIT_FAILURE;
   if (problems.empty()) {

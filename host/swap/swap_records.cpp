@@ -106,8 +106,6 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
 
 std::vector<std::string> SwapRecords::overlay(Config& config) {
   std::vector<std::string> sentences;
-  for (const auto& plugin : config.plugins)
-    static_cast<void>(taken_back(plugin.name)); // the process has ended within the window
   for (auto& plugin : config.plugins) {
     const auto found = records_.find(plugin.name);
     if (found == records_.end()) continue;
@@ -130,6 +128,20 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
     }
   }
   return sentences;
+}
+
+void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& problems) const {
+  std::string names;
+  for (const auto& plugin : config.plugins) {
+    if (!plugin.swapped.empty()) names += (names.empty() ? "" : ", ") + plugin.name;
+  }
+  const auto of_a_plugin = [](const std::string& problem) {
+    return problem.starts_with("plugin ");
+  };
+  if (names.empty() || std::ranges::none_of(problems, of_a_plugin)) return;
+  problems.push_back(
+      "not the configured version but one that plugin swap has left is used of: " + names +
+      "; if that is in the way, move " + data_dir_ + "/swapped.json aside");
 }
 
 void SwapRecords::started(std::string_view plugin) {

@@ -38,8 +38,12 @@ public:
   open(const std::string& data_dir);
 
   /// Puts what was swapped in, or what was before a version that is quarantined, in the place of
-  /// `config`'s own, if it can be used. A sentence for each, whether it is or not.
+  /// `config`'s own, if it can be used. A sentence for each, whether it is or not. Writes nothing.
   [[nodiscard]] std::vector<std::string> overlay(Config& config);
+
+  /// Adds to `problems`, which keep a server with the overlaid `config` from starting, how to start
+  /// without what was swapped in: if anything was, and they are about plugins.
+  void add_way_out(const Config& config, std::vector<std::string>& problems) const;
 
   /// The server has started and `plugin` serves: what overlay() could not use is forgotten. Not
   /// before, for what kept it from that may have kept the server from starting, and be mended.

@@ -209,6 +209,30 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], after)
         process.stop()
 
+    def test_is_what_check_judges(self):
+        process = self.start()
+        self.swap(self.other)
+        process.stop()
+        self.good.unlink()
+        said = command("check", "--config", self.file)
+        self.assertRegex(said, "fine.*\n  but plugin swapped: version 1.0.0 .* is started in the place of")
+        self.assertRegex(said, "but without what plugin swap has brought: plugin swapped: .* does not exist")
+        self.start().stop()
+
+    def test_is_named_with_the_way_out_when_it_keeps_the_server_from_starting(self):
+        process = self.start()
+        self.swap(self.other)
+        process.stop()
+        plugins = {"swapped": {"library": "netrpc.so"}, "second": {"library": self.good}}  # which has the tag of the one swapped in
+        self.file.write_text(configuration(self.directory, plugins=plugins))
+        records = self.directory / "data/swapped.json"
+        for word in ("check", "serve"):
+            said = command(word, "--config", self.file, expected=1)
+            self.assertRegex(said, f"plugin second: .*\n.*is used of: swapped; .* move {records} aside")
+        records.rename(self.directory / "aside")
+        command("check", "--config", self.file)
+        self.start().stop()
+
     def test_is_forgotten_when_its_plugin_is_added_anew(self):
         process = self.start()
         before = self.plugin()["sha256"]
