@@ -241,6 +241,7 @@ private:
     look_.expires_after(LoopWatch::kInterval);
     look_.async_wait([this](boost::system::error_code) {
       server_.look_at_loops();
+      if (watched_ && !server_.stuck_loop()) tell_supervisor("WATCHDOG=1");
       save_records();
       look_after();
     });
@@ -323,6 +324,7 @@ private:
   net::steady_timer deadline_{*context_};
   net::steady_timer postponed_{*context_};
   net::steady_timer look_{*context_};
+  const bool watched_ = std::getenv("WATCHDOG_USEC") != nullptr; ///< sd_watchdog_enabled(3)
   bool draining_ = false;
   std::unique_ptr<ControlServer> socket_;
   FileDescriptor held_; ///< host.data_dir, locked

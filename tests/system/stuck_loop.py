@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """A plugin blocks a loop for good: the operator is told which, and what else is asked for does not get the blame."""
 
+import os
 import select
+import socket
 import subprocess
 import unittest
 
@@ -22,9 +24,9 @@ class StuckLoop(Swap):
             "plugins": {"netrpc": {"library": version(netrpc)}, "swapped": {"library": version("swapped_deadlocks")}},
         }
 
-    def start(self, loops):
+    def start(self, loops, **options):
         self.loops = loops
-        self.server = Server(**self.settings("netrpc"))
+        self.server = Server(**self.settings("netrpc"), **options)
         self.addCleanup(self.server.scratch.cleanup)
         self.addCleanup(self.server.kill)  # it cannot end in order
 
@@ -58,6 +60,18 @@ class StuckLoop(Swap):
 
         self.assertRegex(self.refused(self.server, "netrpc", version("netrpc_next")), "netrpc: is not swapped, for " + STUCK)
         self.assertEqual(len(self.plugin(self.server, "netrpc")["generations"]), 1)
+
+    def test_is_what_a_watchdog_waits_for(self):
+        told = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        told.bind("")  # an abstract name
+        told.settimeout(START)
+        self.start(loops=2, env=os.environ | {"NOTIFY_SOCKET": "@" + told.getsockname()[1:].decode(), "WATCHDOG_USEC": "60000000"})
+        self.assertEqual([told.recv(99), told.recv(99)], [b"READY=1", b"WATCHDOG=1"])
+        self.block_first_loop()
+        self.server.wait_for_line(STUCK)
+        while select.select([told], [], [], 0)[0]:
+            told.recv(99)
+        self.assertEqual(select.select([told], [], [], 2.5)[0], [], "two more looks at the loops")
 
     def test_a_reload_leaves_the_others_their_goodbye_and_the_old_code_in_memory(self):
         self.start(loops=2)
