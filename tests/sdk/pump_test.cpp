@@ -137,6 +137,17 @@ TEST_F(PumpTest, WaitsAsLongAsWhoHasLeftSays) {
   wait_for_end();
 }
 
+TEST_F(PumpTest, WaitsForGoodWhenItIsToldSo) {
+  host.advance(kSecond);
+  host.on_loop(0, [&] { sy_pump_leave(pump, SY_CLOSE_FINISHED, UINT64_MAX); });
+  host.advance(kSecond);
+  settle();
+  library.send("late");
+  library.finish();
+  EXPECT_EQ(wire.receive_all(), "late");
+  wait_for_end();
+}
+
 TEST_F(PumpTest, EndsWhenThePeerSendsToALibraryThatHasClosed) {
   library.close();
   EXPECT_EQ(wire.receive_all(), "");

@@ -61,6 +61,7 @@ static inline void sy_pump_finish(sy_pump* pump, sy_close_reason reason) {
 }
 
 static inline void sy_pump_tick(void* context) {
+  const uint64_t longest = UINT64_MAX / 4; /* so that a time can be added to it */
   sy_pump* const pump = (sy_pump*)context;
   pump->timer = NULL;
   if (!pump->moved) {
@@ -70,7 +71,7 @@ static inline void sy_pump_tick(void* context) {
   pump->moved = 0;
   if (pump->loops->start_timer(
           pump->host,
-          pump->loops->now(pump->host) + pump->linger,
+          pump->loops->now(pump->host) + (pump->linger < longest ? pump->linger : longest),
           &sy_pump_tick,
           pump,
           &pump->timer) != SY_OK) {
