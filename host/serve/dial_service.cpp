@@ -153,6 +153,8 @@ connect(Dial& dial, const net::ip::tcp::endpoint& endpoint, Timer::time_point un
 net::awaitable<sy_status> resolve_and_connect(Dial& dial) {
   if (const auto literal = parse_endpoint(dial.address))
     co_return co_await connect(dial, *literal, dial.timer.expiry());
+  if (!is_target(dial.address)) // getaddrinfo(3) would cut a port to 16 bits
+    co_return dial.fail(SY_NOT_FOUND, dial.address + " is no host and port");
   const auto colon = dial.address.rfind(':');
   const auto host = dial.address.substr(0, colon);
   const auto port = dial.address.substr(colon + 1);

@@ -301,6 +301,7 @@ TEST_F(Dial, EndsWhenItsPluginDrains) {
 
 TEST_F(Dial, TakesNoAddressWithoutAPort) {
   EXPECT_EQ(dial(SY_DIAL_CLEAR, "127.0.0.1"), SY_INVALID);
+  EXPECT_EQ(dial(SY_DIAL_CLEAR, "127.0.0.1:65537"), SY_NOT_FOUND);
 }
 
 TEST_F(Dial, GivesUpOnAPeerThatDoesNotAnswerTls) {
