@@ -97,6 +97,7 @@ sy_status Connection::try_read(void* buffer, std::size_t capacity, std::size_t& 
   if (tls_ == nullptr) {
     const auto count = ::recv(descriptor_.native_handle(), buffer, capacity, MSG_DONTWAIT);
     if (count < 0) return from_errno();
+    if (count == 0 && broke_elsewhere()) return SY_CLOSED;
     transferred = static_cast<std::size_t>(count);
     if (transferred < capacity) emptied();
     return SY_OK;
@@ -109,6 +110,12 @@ sy_status Connection::try_read(void* buffer, std::size_t capacity, std::size_t& 
   case TlsSession::Step::Failed: break;
   }
   return SY_CLOSED;
+}
+
+// The process that has the TLS passes a client's goodbye on as a half-close, and closes the pair
+// for anything else. Once this end has said its own, the two look alike.
+bool Connection::broke_elsewhere() {
+  return credentials_ != nullptr && !write_shut_ && ::send(socket(), "", 0, MSG_NOSIGNAL) < 0;
 }
 
 // The reactor is woken by every segment, whether anybody waits for it or not: but not below the
@@ -306,6 +313,7 @@ void Connection::finish_write(sy_status status, std::size_t transferred) {
 }
 
 sy_status Connection::shutdown_write() {
+  write_shut_ = true;
   if (tls_ != nullptr) tls_->say_goodbye();
   return ::shutdown(descriptor_.native_handle(), SHUT_WR) == 0 ? SY_OK : SY_CLOSED;
 }

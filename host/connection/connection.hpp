@@ -181,6 +181,7 @@ private:
   Connection(ConnectionOwner& owner, ConnectionLimit::Slot slot, std::uint64_t id);
 
   void end(CloseReason reason);
+  [[nodiscard]] bool broke_elsewhere();
   void emptied();
   void end_polling();
   void wait_to_read();
@@ -203,6 +204,7 @@ private:
   bool tls_read_wants_write_ = false;
   bool tls_write_wants_read_ = false;
   bool within_process_ = false;
+  bool write_shut_ = false;
   std::uint8_t emptied_ = 0;         // reads that took all there was, since the last wait
   std::uint32_t tls_retry_size_ = 0; // what OpenSSL must be offered again
   std::int16_t tag_ = -1;

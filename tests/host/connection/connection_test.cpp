@@ -177,6 +177,23 @@ TEST_F(ConnectionTest, ReadsZeroBytesAfterTheHalfClose) {
   EXPECT_EQ(ended.wait(), (Answer{SY_OK, 0}));
 }
 
+TEST_F(ConnectionTest, TellsAGoodbyeFromABreakOfTlsElsewhere) {
+  const auto read = [&] {
+    sy_status status = SY_INVALID;
+    run([&] {
+      char byte = 0;
+      std::size_t transferred = 0;
+      status = connection->try_read(&byte, 1, transferred);
+    });
+    return status;
+  };
+  run([&] { connection->secured_elsewhere({}); });
+  ::shutdown(peer, SHUT_WR);
+  EXPECT_EQ(read(), SY_OK);
+  ::shutdown(peer, SHUT_RDWR);
+  EXPECT_EQ(read(), SY_CLOSED);
+}
+
 TEST_F(ConnectionTest, HasOneReadInFlight) {
   Ended ended;
   run([&] {
