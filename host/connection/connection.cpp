@@ -360,7 +360,8 @@ void Connection::end(CloseReason reason) {
   live_hook_.unlink();
   opening_hook_.unlink();
   slot_ = {};
-  if (reason == CloseReason::Internal && place_) count_error(*place_, id_);
+  const auto of_a_client = place_ && !protocol_.empty();
+  if (reason == CloseReason::Internal && of_a_client) count_error(*place_, id_);
   place_.reset();
   owner_.ended(id_, reason);
 }

@@ -21,8 +21,8 @@ PluginPlace take_place(InstanceServices& services) noexcept {
   return PluginPlace{services.connection_opened() ? &services : nullptr};
 }
 
-PluginPlace take_trial_place(InstanceServices& services) noexcept {
-  return PluginPlace{services.trial_opened() ? &services : nullptr};
+PluginPlace take_own_place(InstanceServices& services) noexcept {
+  return PluginPlace{services.own_opened() ? &services : nullptr};
 }
 
 } // namespace switchyard::host

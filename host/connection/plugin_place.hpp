@@ -27,7 +27,8 @@ void count_error(InstanceServices& services, std::uint64_t connection) noexcept;
 /// A place with the plugin behind `services`; empty once that drains.
 [[nodiscard]] PluginPlace take_place(InstanceServices& services) noexcept;
 
-/// The same for a connection that is_trial().
-[[nodiscard]] PluginPlace take_trial_place(InstanceServices& services) noexcept;
+/// The same for a connection that is no client's: it is_trial(), or the plugin has dialled or
+/// adopted it. A swap does not judge by these.
+[[nodiscard]] PluginPlace take_own_place(InstanceServices& services) noexcept;
 
 } // namespace switchyard::host

@@ -245,7 +245,7 @@ net::awaitable<void> run(std::shared_ptr<Dial> dial) {
     status = dial->fail(
         SY_CANCELLED,
         dial->owner.draining ? "the plugin is draining" : "the plugin has cancelled it");
-  auto place = status == SY_OK ? take_place(dial->owner) : PluginPlace{};
+  auto place = status == SY_OK ? take_own_place(dial->owner) : PluginPlace{};
   if (status == SY_OK && !place) status = dial->fail(SY_CANCELLED, "the plugin is draining");
   if (status == SY_OK) {
     dial->connection->route_to(std::move(place), {}, dial->tag);

@@ -33,7 +33,7 @@ Taken serve_descriptor(Connection& connection, std::uint32_t protocol, const Ser
 
 void serve_trial(
     LoopStages& loop, FileDescriptor socket, std::uint32_t index, const Instance& plugin) {
-  auto place = take_trial_place(plugin.services());
+  auto place = take_own_place(plugin.services());
   if (!place) return;
   auto& connections = loop.connections;
   const auto made =

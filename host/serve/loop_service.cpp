@@ -98,7 +98,7 @@ sy_status adopt(const sy_host* host, std::int32_t descriptor, sy_connection** co
     ::close(descriptor);
     return SY_INVALID;
   }
-  auto place = loop->on_trial ? take_trial_place(owner) : take_place(owner);
+  auto place = take_own_place(owner);
   if (!place) {
     ::close(descriptor);
     return SY_CANCELLED;

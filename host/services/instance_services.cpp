@@ -75,12 +75,12 @@ InstanceServices::~InstanceServices() {
 }
 
 bool InstanceServices::connection_opened() noexcept {
-  if (!trial_opened()) return false;
+  if (!own_opened()) return false;
   taken.fetch_add(1, std::memory_order_relaxed);
   return true;
 }
 
-bool InstanceServices::trial_opened() noexcept {
+bool InstanceServices::own_opened() noexcept {
   // Raised before the look at `draining`, and drain sets that before it looks at the count: one of
   // the two sees the other.
   connections.fetch_add(1);

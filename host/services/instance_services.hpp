@@ -55,8 +55,8 @@ struct InstanceServices {
   /// connection_closed() exactly once, whoever ends the connection. Any thread.
   [[nodiscard]] bool connection_opened() noexcept;
 
-  /// The same for one that the host has made itself: it is not in `taken`.
-  [[nodiscard]] bool trial_opened() noexcept;
+  /// The same for one that no client has made, but the host or the plugin: it is not in `taken`.
+  [[nodiscard]] bool own_opened() noexcept;
 
   void connection_closed() noexcept { ended(connections); }
 
@@ -119,8 +119,8 @@ struct InstanceServices {
 
   std::atomic<std::uint64_t> connections{
       0};                               ///< given or being given, accepted or dialled or adopted
-  std::atomic<std::uint64_t> taken{0};  ///< connections of others since it began
-  std::atomic<std::uint64_t> errors{0}; ///< connections it did not take, or closed as "internal"
+  std::atomic<std::uint64_t> taken{0};  ///< connections of clients since it began
+  std::atomic<std::uint64_t> errors{0}; ///< of these, not taken or closed as "internal"
   std::atomic<std::uint64_t> timers{0};
   std::atomic<std::uint64_t> posts{0}; ///< posted and not yet run
   std::atomic<std::uint64_t> dials{0}; ///< begun and not yet done

@@ -111,8 +111,9 @@ TEST_F(LoopService, MakesAConnectionOfASocketAndCountsIt) {
     char byte = 0;
     std::size_t transferred = 0;
     EXPECT_EQ(connection->api->try_read(connection, &byte, 1, &transferred), SY_AGAIN);
-    connection->api->close(connection, SY_CLOSE_FINISHED);
+    connection->api->close(connection, SY_CLOSE_INTERNAL);
     EXPECT_EQ(plugin.services().connections, 0U);
+    EXPECT_EQ(plugin.services().taken + plugin.services().errors, 0U) << "it is no client's";
   });
   char byte = 0;
   EXPECT_EQ(::read(ends[1], &byte, 1), 0);
