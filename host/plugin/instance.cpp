@@ -301,8 +301,7 @@ struct Instance::State {
   void retain(const std::string& reason) {
     retained = true;
     if (services) {
-      services->draining = true;
-      services->phase = ServicePhase::Stopped;
+      services->give_up();
       if (code->isolated() == nullptr) sever_connections(); // a process of its own serves on
       interfaces->cut_off();
     }

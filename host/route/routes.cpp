@@ -89,6 +89,21 @@ taken(const Config& config, const std::vector<Route>& routes, const std::vector<
   return std::nullopt;
 }
 
+std::vector<std::string> reached_through(
+    const Config& config, std::span<const Manifest* const> manifests, std::size_t plugin) {
+  const auto of_plugin = [&](const RequiredInterface& required) {
+    return std::ranges::count(
+               manifests[plugin]->provides, required.interface, &ProvidedInterface::interface) != 0;
+  };
+  std::vector<std::string> names;
+  for (std::size_t at = 0; at < manifests.size(); ++at) {
+    if (manifests[at] == nullptr) continue;
+    if (at == plugin || std::ranges::any_of(manifests[at]->requires_, of_plugin))
+      names.push_back(config.plugins[at].name);
+  }
+  return names;
+}
+
 /// The end of a sentence that lists protocols: the plugins whose own are not among them.
 std::string unheard(
     const Config& config,
@@ -139,6 +154,8 @@ Routing make_routes(const Config& config, std::span<const Manifest* const> manif
     if (refusal) {
       routing.problems.push_back({number, *std::move(refusal)});
     } else {
+      for (auto& route : *routes)
+        route.reached = reached_through(config, manifests, number);
       std::ranges::move(*routes, std::back_inserter(all));
     }
   }

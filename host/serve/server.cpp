@@ -66,12 +66,14 @@ TlsContexts::Listeners listener_tls(const Config& config, const RouteTable& rout
     auto& tls = listeners.emplace_back();
     if (!listener.tls) continue;
     tls.emplace().verify_incoming = listener.verify_incoming;
+    if (listener.verify_incoming) tls->names_of.emplace();
     const auto* route = routes.by_protocol(listener.protocol);
     if (route == nullptr) continue; // its plugin was refused
     if (route->listener_alpn) tls->alpn.push_back(*route->listener_alpn);
     if (route->alpn) tls->alpn.push_back(*route->alpn);
-    // What the server port has too is for servers: there a plugin's name lets nobody in either.
-    tls->names = !listener.verify_incoming || (!route->tag && !route->alpn);
+    // A plugin's name lets clients in by that plugin's rule: not where they would only reach
+    // others. And what the server port has too is for servers.
+    if (listener.verify_incoming && !route->tag && !route->alpn) tls->names_of = route->reached;
   }
   return listeners;
 }
@@ -184,7 +186,17 @@ std::vector<std::string> Server::judge(
   const auto made = with_tls({}, next, routes, server_names_);
   if (!made) {
     problems.push_back(made.error());
-  } else if (const auto now = std::time(nullptr); !made->tls->outdated(now).empty()) {
+    return problems;
+  }
+  for (const auto& [name, plugin] : server_names_.all()) { // it could not start again
+    if (!made->tls->covers(name) ||
+        std::ranges::count(next.plugins, plugin, &PluginConfig::name) == 0)
+      continue;
+    problems.push_back(
+        next.file + ':' + std::to_string(next.tls->place.line) + ": tls.certificate: is one for " +
+        name + ", a name of plugin " + plugin + ": leave that name to one of the two");
+  }
+  if (const auto now = std::time(nullptr); !made->tls->outdated(now).empty()) {
     // One that is outdated already is not to keep anybody from changing something else.
     auto& where = in_use_.tls->outdated(now).empty() ? problems : warnings;
     where.push_back(

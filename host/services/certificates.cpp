@@ -47,6 +47,10 @@ sy_status install(
   if (owner.phase == ServicePhase::Stopped) {
     return fail(error, SY_CANCELLED, "the plugin has stopped");
   }
+  for (const auto& installed : owner.certificates) { // else removing one would remove both
+    if (installed->name == view(identity->server_name))
+      return fail(error, SY_EXISTS, installed->name + " is installed already: use replace");
+  }
   const auto status = install_for(owner, *identity, error);
   if (status != SY_OK) return status;
   std::shared_ptr<sy_tls_certificate> made{

@@ -130,6 +130,12 @@ std::string InstanceServices::stopped(std::chrono::steady_clock::time_point dead
   return forgotten.empty() ? forgotten : "left " + forgotten + " running after stop()";
 }
 
+void InstanceServices::give_up() {
+  draining = true;
+  phase = ServicePhase::Stopped;
+  if (shared.server_names != nullptr) shared.server_names->remove_all(this);
+}
+
 std::string InstanceServices::callbacks_left(std::chrono::steady_clock::time_point deadline) {
   std::unique_lock lock{shared.ends.mutex};
   shared.ends.wait_until(lock, deadline, [&] { return timers == 0 && posts == 0; });

@@ -76,6 +76,9 @@ struct InstanceServices {
   /// waits for a turn of the loops, at most until `deadline`; empty when there is none.
   [[nodiscard]] std::string stopped(std::chrono::steady_clock::time_point deadline);
 
+  /// It is called no more, though it has not stopped: → Stopped, and its server names are free.
+  void give_up();
+
   /// The timers and posts that would still call it at `deadline`, as leftovers() says them. They
   /// would find what destroy() has freed. Once it has stopped none begins.
   [[nodiscard]] std::string callbacks_left(std::chrono::steady_clock::time_point deadline);

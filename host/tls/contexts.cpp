@@ -69,12 +69,13 @@ std::string use_ca(SSL_CTX* context, const TlsConfig& config) {
   return {};
 }
 
-/// Who asks for one of the ServerNames in `names`, which may be null, is served as that says. A
-/// server without a certificate answers others with alert unrecognized_name, as Consul does.
-int choose_identity(SSL* connection, int* alert, void* names) {
+/// Who asks for one of the ListenerNames in `argument`, which may be null, is served as that says.
+/// A server without a certificate answers others with alert unrecognized_name, as Consul does.
+int choose_identity(SSL* connection, int* alert, void* argument) {
+  const auto* listener = static_cast<const ListenerNames*>(argument);
   const char* name = SSL_get_servername(connection, TLSEXT_NAMETYPE_host_name);
-  if (names != nullptr && name != nullptr) {
-    if (const auto identity = static_cast<const ServerNames*>(names)->find(name)) {
+  if (listener != nullptr && name != nullptr) {
+    if (const auto identity = listener->names->find(name, listener->of)) {
       if (identity->use(connection)) return SSL_TLSEXT_ERR_OK;
       *alert = SSL_AD_INTERNAL_ERROR;
       return SSL_TLSEXT_ERR_ALERT_FATAL;
@@ -113,7 +114,8 @@ TlsContexts::TlsContexts(
     : alpn_{std::move(alpn)},
       listeners_{std::move(listeners)},
       names_{names},
-      listener_servers_(listeners_.size()) {}
+      listener_servers_(listeners_.size()),
+      listener_names_(listeners_.size()) {}
 
 TlsContexts::~TlsContexts() = default;
 
@@ -122,7 +124,7 @@ struct TlsContexts::Terms {
   bool trust_ca = true;
   bool verify = false;
   const std::vector<std::string>* alpn = nullptr; // lives as long as the context; null: no name
-  const ServerNames* names = nullptr;             // the same; null: one certificate for all
+  ListenerNames* names = nullptr;                 // the same; null: one certificate for all
 };
 
 std::string
@@ -130,7 +132,7 @@ TlsContexts::fill_server(Context& server, const Terms& terms, const TlsConfig* c
   server.reset(new_context(TLS_server_method()));
   SSL_CTX* context = server.get();
   SSL_CTX_set_tlsext_servername_callback(context, &choose_identity);
-  SSL_CTX_set_tlsext_servername_arg(context, const_cast<ServerNames*>(terms.names));
+  SSL_CTX_set_tlsext_servername_arg(context, terms.names);
   if (terms.alpn != nullptr)
     SSL_CTX_set_alpn_select_cb(
         context, &choose_alpn, const_cast<std::vector<std::string>*>(terms.alpn));
@@ -157,11 +159,12 @@ std::string TlsContexts::fill(const TlsConfig* config) const {
   }
   for (std::size_t i = 0; i < listeners_.size(); ++i) {
     if (!listeners_[i]) continue;
-    const auto& [listener_verify, alpn, names] = *listeners_[i];
+    const auto& [listener_verify, alpn, names_of] = *listeners_[i];
+    listener_names_[i] = {names_, names_of};
     const Terms terms{
         .verify = listener_verify,
         .alpn = alpn.empty() ? nullptr : &alpn,
-        .names = names ? names_ : nullptr};
+        .names = names_ != nullptr ? &listener_names_[i] : nullptr};
     if (auto problem = fill_server(listener_servers_[i], terms, config); !problem.empty())
       return problem;
   }

@@ -30,9 +30,16 @@ enum class ServerTls {
 struct ListenerTls {
   bool verify_incoming = false;  ///< a client without a certificate is refused
   std::vector<std::string> alpn; ///< the preferred one first; empty: no name is agreed on
-  bool names = true; ///< who asks for one of the ServerNames is served as that says, not as this
+  /// Who asks for one of the ServerNames of these is served as that says, and not as this.
+  ServerNames::Plugins names_of{};
 
   friend bool operator==(const ListenerTls&, const ListenerTls&) = default;
+};
+
+/// The ServerNames as one listener has them.
+struct ListenerNames {
+  const ServerNames* names = nullptr;
+  ServerNames::Plugins of;
 };
 
 /// The TLS side of one configuration: certificates read, checked and ready. Immutable; a reload
@@ -101,8 +108,9 @@ private:
   // what an idle server holds.
   mutable std::once_flag filled_;
   mutable Context servers_[3];
-  mutable std::vector<Context> listener_servers_; // parallel to listeners_
-  mutable Context clients_[2];                    // without, with our certificate
+  mutable std::vector<Context> listener_servers_;     // parallel to listeners_
+  mutable std::vector<ListenerNames> listener_names_; // the same
+  mutable Context clients_[2];                        // without, with our certificate
   bool has_certificate_ = false;
   bool offers_native_ = false;
 };

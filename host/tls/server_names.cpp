@@ -79,7 +79,14 @@ boost::system::result<std::shared_ptr<const TlsIdentity>, std::string> TlsIdenti
       sk_X509_NAME_push(parts->signers.get(), X509_NAME_dup(X509_get_subject_name(signer.get())));
     }
   }
-  return std::shared_ptr<const TlsIdentity>{new TlsIdentity{std::move(parts)}};
+  const std::shared_ptr<const TlsIdentity> identity{new TlsIdentity{std::move(parts)}};
+  // OpenSSL judges the strength of keys and signatures only when they are put to use.
+  const std::unique_ptr<SSL_CTX, Freed<SSL_CTX_free>> context{SSL_CTX_new(TLS_server_method())};
+  const std::unique_ptr<SSL, Freed<SSL_free>> connection{SSL_new(context.get())};
+  if (connection && identity->use(connection.get())) return identity;
+  const char* reason = ERR_reason_error_string(ERR_peek_error());
+  ERR_clear_error();
+  return "the certificate cannot be used: " + std::string{reason != nullptr ? reason : "no memory"};
 }
 
 bool TlsIdentity::use(ssl_st* connection) const {
@@ -143,20 +150,31 @@ void ServerNames::remove_all(const void* owner) {
   std::erase_if(installed_, [&](const auto& each) { return each.owner.id == owner; });
 }
 
-ServerNames::Shared ServerNames::find(std::string_view name) const {
+ServerNames::Shared ServerNames::find(std::string_view name, const Plugins& plugins) const {
   std::string folded{name};
   std::ranges::transform(folded, folded.begin(), [](unsigned char c) { return std::tolower(c); });
   const std::lock_guard lock{mutex_};
   if (installed_.empty()) return nullptr;
-  if (auto exact = find_as(folded)) return exact;
-  const auto dot = folded.find('.');
-  return dot == std::string::npos ? nullptr : find_as("*" + folded.substr(dot));
+  auto found = find_as(folded, plugins);
+  if (const auto dot = folded.find('.'); !found && dot != std::string::npos)
+    found = find_as("*" + folded.substr(dot), plugins);
+  return found && taken_ && taken_(folded) ? nullptr : found;
 }
 
-ServerNames::Shared ServerNames::find_as(std::string_view name) const {
-  for (auto at = installed_.rbegin(); at != installed_.rend(); ++at)
-    if (at->name == name && at->owner.serves()) return at->identity;
+ServerNames::Shared ServerNames::find_as(std::string_view name, const Plugins& plugins) const {
+  for (auto at = installed_.rbegin(); at != installed_.rend(); ++at) {
+    if (at->name != name || !at->owner.serves()) continue;
+    if (!plugins || std::ranges::count(*plugins, at->owner.plugin) != 0) return at->identity;
+  }
   return nullptr;
+}
+
+std::map<std::string, std::string> ServerNames::all() const {
+  const std::lock_guard lock{mutex_};
+  std::map<std::string, std::string> names;
+  for (const auto& each : installed_)
+    names.emplace(each.name, each.owner.plugin);
+  return names;
 }
 
 } // namespace switchyard::host

@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,7 +35,7 @@ public:
   TlsIdentity(const TlsIdentity&) = delete;
   TlsIdentity& operator=(const TlsIdentity&) = delete;
 
-  /// Makes it that of one connection, during the handshake. False when there is no memory.
+  /// Makes it that of one connection, during the handshake. False when OpenSSL does not take it.
   [[nodiscard]] bool use(ssl_st* connection) const;
 
 private:
@@ -54,6 +56,7 @@ public:
   };
 
   using Shared = std::shared_ptr<const TlsIdentity>;
+  using Plugins = std::optional<std::vector<std::string>>; ///< by name; nothing: all
 
   /// RFC 6066, in lower case: a host name, whose first label may be a star.
   [[nodiscard]] static bool valid(std::string_view name);
@@ -68,8 +71,12 @@ public:
   void remove(const void* owner, std::string_view name);
   void remove_all(const void* owner);
 
-  /// Null when no name fits. A name with one label more fits "*." and the rest.
-  [[nodiscard]] Shared find(std::string_view name) const;
+  /// Null when no name of `plugins` fits, or `name` is the host's own. A name with one label more
+  /// fits "*." and the rest.
+  [[nodiscard]] Shared find(std::string_view name, const Plugins& plugins = {}) const;
+
+  /// Every name, and its plugin.
+  [[nodiscard]] std::map<std::string, std::string> all() const;
 
 private:
   struct Installed {
@@ -78,7 +85,7 @@ private:
     Shared identity;
   };
 
-  [[nodiscard]] Shared find_as(std::string_view name) const;
+  [[nodiscard]] Shared find_as(std::string_view name, const Plugins& plugins) const;
 
   mutable std::mutex mutex_;
   std::function<bool(const std::string&)> taken_;

@@ -17,7 +17,7 @@ def _openssl(*arguments):
 class Authority:
     """A CA in a directory of its own. Certificates are P-256 and come as NAME.pem and NAME-key.pem."""
 
-    def __init__(self, directory, name="ca"):
+    def __init__(self, directory, name="ca", names=SERVER_NAMES):
         directory.mkdir(parents=True)
         self.directory = directory
         self.certificate = directory / "ca.pem"
@@ -33,7 +33,7 @@ class Authority:
             f"new_certs_dir = {directory}\ndefault_md = sha256\ndefault_days = 1\npolicy = any\n"
             "unique_subject = no\nx509_extensions = leaf\n[any]\ncommonName = supplied\n[leaf]\n"
             "basicConstraints = critical,CA:false\nextendedKeyUsage = serverAuth,clientAuth\n"
-            f"subjectAltName = {SERVER_NAMES}\n"
+            f"subjectAltName = {names}\n"
         )
         (directory / "index").touch()
         (directory / "serial").write_text("1001\n")

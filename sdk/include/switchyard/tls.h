@@ -35,11 +35,13 @@ typedef struct sy_tls {
 
   /* Has connections that name `server_name` get this certificate, on every listener with tls =
    * true, while the plugin serves; at the server port they do not, where
-   * a client's certificate opens what is for servers. Names of another plugin and of the
-   * host's own certificate are SY_EXISTS. Of two generations of one plugin the one that serves has
-   * its certificates used; a connection keeps what it began with. SY_INVALID: PEM that cannot be
-   * read, a key of another certificate, a name that is none; the error says which.
-   * [control, or a thread of the plugin's own; one call at a time] */
+   * a client's certificate opens what is for servers, nor on some listeners with
+   * verify_incoming (ABI.md). Names of another plugin, of the host's own certificate and those that
+   * this instance has already are SY_EXISTS. Of two generations of one plugin the one that serves
+   * has its certificates and rules used, also for the clients of a canary; a connection keeps what
+   * it began with. SY_INVALID: PEM that cannot be read, a key of another certificate or one that is
+   * too weak, a name that is none; the error says which. [control, or a thread of the plugin's own;
+   * one call at a time] */
   sy_status (*install)(
       const sy_host* host,
       const sy_tls_identity* identity,

@@ -128,6 +128,15 @@ TEST(Routes, AreWhatListenersCanName) {
       "netrpc.single, netrpc.multi, grpc.internal, grpc.external");
 }
 
+TEST(Routes, ReachThoseThatUseTheirPlugin) {
+  Two two;
+  two.grpc.provides.emplace_back().interface = "test.services/1";
+  two.netrpc.requires_.emplace_back().interface = "test.services/1";
+  const auto table = two.routing().table;
+  EXPECT_THAT(table.by_protocol("grpc.external")->reached, ElementsAre("netrpc", "grpc"));
+  EXPECT_THAT(table.by_protocol("netrpc.multi")->reached, ElementsAre("netrpc"));
+}
+
 TEST(Routes, BlameNoListenerForAPluginThatIsRefused) {
   Two two;
   two.config.listeners = {{"grpc", "127.0.0.1:2", "grpc.external", false, false, false, {2}}};

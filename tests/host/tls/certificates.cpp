@@ -78,8 +78,8 @@ TestCertificates::~TestCertificates() {
   delete authority_;
 }
 
-void TestCertificates::issue(const std::string& name, const std::string& dns) {
-  const Key key{EVP_EC_gen("P-256"), &EVP_PKEY_free};
+void TestCertificates::issue(const std::string& name, const std::string& dns, const char* curve) {
+  const Key key{EVP_EC_gen(curve), &EVP_PKEY_free};
   const auto certificate =
       make(key.get(), dns, authority_->certificate.get(), authority_->key.get());
   write_pem(path(name + ".pem"), [&](std::FILE* file) { PEM_write_X509(file, certificate.get()); });

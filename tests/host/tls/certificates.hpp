@@ -25,7 +25,7 @@ public:
   }
 
   /// Signs "NAME.pem" and "NAME-key.pem" for `dns`.
-  void issue(const std::string& name, const std::string& dns);
+  void issue(const std::string& name, const std::string& dns, const char* curve = "P-256");
 
 private:
   std::filesystem::path directory_;

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace switchyard::host {
 namespace {
@@ -80,8 +81,17 @@ TEST_F(ServerNamesTest, LetsNobodyPassTheServerPortWithoutACertificate) {
   EXPECT_TRUE(accepts("server.dc1.peering.example", plugin));
   listener.verify_incoming = true;
   EXPECT_TRUE(accepts("server.dc1.peering.example", plugin));
-  listener.names = false;
+  listener.names_of = std::vector<std::string>{"grpc", "peering"};
+  EXPECT_TRUE(accepts("server.dc1.peering.example", plugin));
+  listener.names_of = std::vector<std::string>{"admin"};
   EXPECT_FALSE(accepts("server.dc1.peering.example", plugin));
+}
+
+TEST_F(ServerNamesTest, LeavesTheHostItsNameUnderAWildcard) {
+  names.reserve([](const std::string& name) { return name == "server.dc1.consul"; });
+  EXPECT_EQ(names.install(owner("mesh"), "*.dc1.consul", identity()), "");
+  EXPECT_NE(names.find("web.dc1.consul"), nullptr);
+  EXPECT_TRUE(accepts("server.dc1.consul", own));
 }
 
 TEST_F(ServerNamesTest, AsksClientsForWhatTheIdentitySays) {
@@ -145,6 +155,11 @@ TEST_F(ServerNamesTest, SaysWhichPemIsWrong) {
   EXPECT_EQ(
       sentence(certificate, other, "", Clients::Any), "the key is that of another certificate");
   EXPECT_EQ(sentence(certificate, key, "", Clients::Verified), "who signs clients is no PEM");
+  plugin.issue("weak", "weak.example", "secp112r1");
+  EXPECT_EQ(
+      sentence(
+          text_of(plugin.path("weak.pem")), text_of(plugin.path("weak-key.pem")), "", Clients::Any),
+      "the certificate cannot be used: ee key too small");
 }
 
 } // namespace

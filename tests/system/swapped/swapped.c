@@ -1,6 +1,7 @@
 /* A plugin whose versions differ in what is wrong with them: a connection gets the word GOOD or the
  * name of the fault, and is closed. The fault is a macro. */
 #include <switchyard/plugin.h>
+#include <switchyard/tls.h>
 
 #include <sys/resource.h>
 
@@ -8,6 +9,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <switchyard_manifest.h>
 #include <unistd.h>
@@ -56,6 +58,26 @@ static sy_status check_config(sy_string config, sy_error* error) {
   return SY_OK;
 }
 
+#if defined(NAMED)
+static sy_string text(const char* of) {
+  return (sy_string){of, strlen(of)};
+}
+
+static sy_status install_name(const sy_host* host, sy_error* error) {
+  const sy_tls* tls = host->service(host, SY_TLS);
+  if (tls == NULL) return SY_OK; /* in a trial */
+  const sy_tls_identity identity = {
+      .struct_size = sizeof identity,
+      .server_name = text("named.test"),
+      .certificate = text(getenv("NAMED_CERTIFICATE")),
+      .key = text(getenv("NAMED_KEY"))};
+  sy_tls_certificate* installed = NULL;
+  const sy_status status = tls->install(host, &identity, &installed, error);
+  if (status != SY_OK) return status;
+  return tls->install(host, &identity, &installed, error) == SY_EXISTS ? SY_OK : SY_INVALID;
+}
+#endif
+
 static sy_status init(const sy_host* host, sy_string config, sy_instance** made, sy_error* error) {
   (void)host, (void)config;
 #if defined(CRASH_IN_INIT)
@@ -70,6 +92,8 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
 #elif defined(SHOUT_IN_INIT)
   for (;;)
     fputs("waiting\n", stderr);
+#elif defined(NAMED)
+  if (install_name(host, error) != SY_OK) return SY_INVALID;
 #endif
   (void)error;
   *made = &only;
