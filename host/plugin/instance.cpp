@@ -176,6 +176,8 @@ struct Instance::State {
     services = std::make_unique<InstanceServices>(
         around.services, around.loops, config.name, required_ids(verified->manifest));
     services->manifest_id = verified->manifest.id;
+    for (const auto& required : verified->manifest.requires_)
+      services->min_minors[required.interface] = required.min_minor;
     plugin.emplace(call, code->api(), isolated == nullptr ? nullptr : isolated->handle());
     interfaces.emplace(call, *plugin, *services);
     return {};

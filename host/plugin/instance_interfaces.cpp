@@ -23,6 +23,8 @@ OrRefusal<void> InstanceInterfaces::take_table(const ProvidedInterface& provided
     std::vector<std::string> refused;
   };
 
+  if (owner_.shared.interfaces.knows(provided.interface, plugin_.instance()))
+    return refuse(SameInstance, owner_.plugin, {provided.interface});
   const auto taking = std::make_shared<Taking>();
   auto queried = call_(
       "query()",
@@ -44,7 +46,7 @@ OrRefusal<void> InstanceInterfaces::take_table(const ProvidedInterface& provided
   if (taking->table == nullptr) {
     return refuse(InterfaceMissing, owner_.plugin, {provided.interface});
   }
-  given_.push_back({provided.interface, taking->table});
+  given_.push_back({provided.interface, taking->table, provided.minor});
   for (const auto& clause : taking->refused) {
     unbound_.push_back(provided.interface + ' ' + clause);
     owner_.shared.log.write(
@@ -55,8 +57,9 @@ OrRefusal<void> InstanceInterfaces::take_table(const ProvidedInterface& provided
 
 OrRefusal<void> InstanceInterfaces::publish() {
   const auto deadline = Interfaces::Clock::now() + call_.limit;
-  for (const auto& [id, table] : given_) {
-    const auto users = owner_.shared.interfaces.publish(id, table, plugin_.instance(), deadline);
+  for (const auto& [id, table, minor] : given_) {
+    const auto users =
+        owner_.shared.interfaces.publish(id, table, plugin_.instance(), deadline, minor);
     if (!users.empty()) return refuse(LeaseHeld, owner_.plugin, {id, users.front()});
   }
   return {};
@@ -97,7 +100,7 @@ void InstanceInterfaces::end_calls_soon(bool all) {
 
 std::optional<std::string> InstanceInterfaces::withdraw() {
   const auto deadline = Interfaces::Clock::now() + call_.limit;
-  for (const auto& [id, table] : given_) {
+  for (const auto& [id, table, minor] : given_) {
     const auto users = owner_.shared.interfaces.revoke(id, plugin_.instance(), deadline);
     if (!users.empty()) return "plugin " + users.front() + " does not let go of " + id;
   }
@@ -105,7 +108,7 @@ std::optional<std::string> InstanceInterfaces::withdraw() {
 }
 
 void InstanceInterfaces::cut_off() {
-  for (const auto& [id, table] : std::exchange(given_, {})) {
+  for (const auto& [id, table, minor] : std::exchange(given_, {})) {
     static_cast<void>(
         owner_.shared.interfaces.revoke(id, plugin_.instance(), Interfaces::Clock::now()));
     owner_.shared.journal.abandon(id, plugin_.instance());
@@ -124,13 +127,13 @@ std::optional<std::string> InstanceInterfaces::remove_registrations(std::vector<
        provider = plugin_.instance(),
        owner = &owner_,
        journal = &owner_.shared.journal](sy_error*) -> sy_status {
-        for (const auto& [id, table] : *gone)
+        for (const auto& [id, table, minor] : *gone)
           journal->detach(id, provider);
         *calls = journal->remove_all(owner);
         return SY_OK;
       });
   if (!removed) {
-    for (const auto& [id, table] : *gone) // or who registers next would call what hangs
+    for (const auto& [id, table, minor] : *gone) // or who registers next would call what hangs
       owner_.shared.journal.abandon(id, plugin_.instance());
     return removed.error().text;
   }

@@ -7,6 +7,7 @@
 #include <host/services/instance_services.hpp>
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -54,6 +55,7 @@ private:
   struct Given {
     std::string id;
     const void* table;
+    std::uint32_t minor;
   };
 
   OrRefusal<void> take_table(const ProvidedInterface& provided);

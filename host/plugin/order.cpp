@@ -31,13 +31,18 @@ public:
   Order plan() {
     find_providers();
     drop_unmet();
-    drop_circles();
+    drop_circles(Cycle, [](const RequiredInterface& edge) { return !edge.optional; });
+    drop_circles(RestartCycle, [](const RequiredInterface& edge) {
+      return edge.on_swap == OnSwap::Restart;
+    });
     drop_unmet();
     sort();
     return std::move(order_);
   }
 
 private:
+  using Counts = bool (*)(const RequiredInterface& edge);
+
   void drop(std::size_t plugin, Refusal refusal) {
     out_[plugin] = true;
     order_.problems.push_back({plugin, std::move(refusal)});
@@ -110,9 +115,10 @@ private:
     }
   }
 
-  /// Follows required providers from `plugin`; fills `path` with a circle back to its first
-  /// element.
-  bool find_circle(std::size_t plugin, std::vector<std::size_t>& path, std::vector<bool>& seen) {
+  /// Follows the requirements that `counts` from `plugin`; fills `path` with a circle back to its
+  /// first element.
+  bool find_circle(
+      std::size_t plugin, Counts counts, std::vector<std::size_t>& path, std::vector<bool>& seen) {
     if (const auto again = std::ranges::find(path, plugin); again != path.end()) {
       path.erase(path.begin(), again);
       return true;
@@ -122,26 +128,27 @@ private:
     path.push_back(plugin);
     for (const auto& required : manifests_[plugin]->requires_) {
       const auto provider = provider_of(plugin, required);
-      if (!required.optional && provider != kNone && find_circle(provider, path, seen)) return true;
+      if (counts(required) && provider != kNone && find_circle(provider, counts, path, seen))
+        return true;
     }
     path.pop_back();
     return false;
   }
 
-  void drop_circles() {
+  void drop_circles(RefusalCode code, Counts counts) {
     for (bool changed = true; changed;) {
       changed = false;
       std::vector<bool> seen(manifests_.size());
       for (std::size_t at = 0; at < manifests_.size() && !changed; ++at) {
         std::vector<std::size_t> circle;
-        if (out_[at] || !find_circle(at, circle, seen)) continue;
+        if (out_[at] || !find_circle(at, counts, circle, seen)) continue;
         changed = true;
         for (std::size_t first = 0; first < circle.size(); ++first) {
           std::string path;
           for (std::size_t step = 0; step <= circle.size(); ++step) {
             path += (step == 0 ? "" : " -> ") + name(circle[(first + step) % circle.size()]);
           }
-          order_.problems.push_back({circle[first], refuse(Cycle, name(circle[first]), {path})});
+          order_.problems.push_back({circle[first], refuse(code, name(circle[first]), {path})});
         }
         for (const auto plugin : circle)
           out_[plugin] = true;

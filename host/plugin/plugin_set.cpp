@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <atomic>
 #include <optional>
+#include <span>
 
 namespace switchyard::host {
 
@@ -209,6 +210,21 @@ const Problem* added(const std::vector<Problem>& before, const std::vector<Probl
   return nullptr;
 }
 
+/// Refuses what is wrong with routes and requirements `after`, and was not `before`.
+OrRefusal<void> no_worse(
+    const Config& config,
+    std::span<const Manifest* const> before,
+    std::span<const Manifest* const> after) {
+  const auto routes = make_routes(config, before).problems;
+  const auto next_routes = make_routes(config, after).problems;
+  if (const auto* problem = added(routes, next_routes)) return problem->refusal;
+  const std::vector<bool> none(before.size());
+  const auto order = start_order(config, before, none).problems;
+  const auto next_order = start_order(config, after, none).problems;
+  if (const auto* problem = added(order, next_order)) return problem->refusal;
+  return {};
+}
+
 bool uses(const Manifest& consumer, const Manifest& provider) {
   return std::ranges::any_of(consumer.requires_, [&](const auto& required) {
     return provides(provider, required.interface);
@@ -272,18 +288,22 @@ Generations* PluginSet::find(std::string_view name) const noexcept {
 
 OrRefusal<void> PluginSet::fits(const Generations& plugin) const {
   const auto& s = *state_;
-  const auto before = s.manifests_in_use();
-  auto after = before;
-  for (std::size_t at = 0; at < after.size(); ++at) {
-    if (s.plugins[at].get() == &plugin) after[at] = plugin.candidate()->manifest();
+  const auto among = [&](const std::vector<const Manifest*>& before) {
+    auto after = before;
+    for (std::size_t at = 0; at < after.size(); ++at) {
+      if (s.plugins[at].get() == &plugin) after[at] = plugin.candidate()->manifest();
+    }
+    return no_worse(s.config, before, after);
+  };
+  if (auto now = among(s.manifests_in_use()); !now) return now;
+  for (std::size_t at = 0; at < s.plugins.size(); ++at) {
+    const auto* warm = s.plugins[at]->warm();
+    if (warm == nullptr) continue;
+    auto taken_back = s.manifests_in_use();
+    taken_back[at] = warm->manifest();
+    if (const auto then = among(taken_back); !then)
+      return refuse(RefusalCode::InTheWayBack, plugin.name(), {warm->name(), then.error().text});
   }
-  const auto routes = make_routes(s.config, before).problems;
-  const auto next_routes = make_routes(s.config, after).problems;
-  if (const auto* problem = added(routes, next_routes)) return problem->refusal;
-  const std::vector<bool> none(before.size());
-  const auto order = start_order(s.config, before, none).problems;
-  const auto next_order = start_order(s.config, after, none).problems;
-  if (const auto* problem = added(order, next_order)) return problem->refusal;
   return {};
 }
 

@@ -168,6 +168,10 @@ constexpr std::array kSentences{
         "does not give the table of {}, which its manifest provides: return it "
         "from query()"},
     Sentence{
+        SameInstance,
+        "gives the same instance as the one that provides {} now, and so the two cannot be told "
+        "apart: init() has to allocate it"},
+    Sentence{
         LeaseHeld,
         "{} cannot pass to it: plugin {} still calls the generation before the last one"},
 
@@ -191,12 +195,19 @@ constexpr std::array kSentences{
     Sentence{ProviderTwice, "provides {}, which plugin {} provides already: enable one of them"},
     Sentence{
         Cycle, "requires itself through others ({}): one of these requirements has to be optional"},
+    Sentence{
+        RestartCycle,
+        "is restarted with itself through others ({}): one of these requirements needs another "
+        "on_swap"},
 
     Sentence{SwapUnderWay, "is being swapped already: wait until that has ended"},
     Sentence{
         SwapRelated,
         "shares interfaces with plugin {}, which {}: one of them at a time, wait until that has "
         "ended"},
+    Sentence{
+        InTheWayBack,
+        "would keep plugin {} from being taken back: wait until its rollback window is over ({})"},
     Sentence{
         SwapRegistrant,
         "has registered something with {}, whose provider cannot exchange it: restart the server "
@@ -226,6 +237,9 @@ constexpr std::array kSentences{
         "its manifest promises: {}, where \"trial\" has the answer {}"},
     Sentence{NoCanary, "can have no canary, for {}: swap it without one"},
     Sentence{Unbound, "does not take what is registered with it: {}"},
+    Sentence{
+        RegistrarDropped,
+        "does not say \"registrar\" of {} any more, where this is registered: {}"},
     Sentence{NotExchanged, "what it registers is not taken: {}"},
     Sentence{
         NotDrainedFirst,
@@ -234,6 +248,12 @@ constexpr std::array kSentences{
         ExclusiveDiffers,
         "version {} is not exclusive where the one before is, or the other way round: restart the "
         "server with it"},
+    Sentence{
+        ExclusiveOther, "is {} and hands nothing over to {}: name a version of the same plugin"},
+    Sentence{
+        ExclusiveGivenUp,
+        "is exclusive, and generation {}, which was given up, may still be at work: restart the "
+        "server"},
     Sentence{
         StateUnreadable,
         "hands over in no format that version {} reads (it writes {}): swap to a version between "

@@ -338,7 +338,7 @@ std::string Reloads::Reload::refusal_of_file(const PluginConfig& wanted) const {
 /// Their place among each other and in the process.
 Reloads::Reload::Fault Reloads::Reload::plan() {
   auto planned = plugins().fits(next_);
-  if (!planned) return next_.file + ": " + planned.error().text;
+  if (!planned) return describe(next_.file, {0, {}, planned.error().text});
   routes_ = std::move(planned->routes);
   const auto problems = reloads_.around.judge(next_, routes_, warnings_);
   if (!problems.empty()) return joined(problems);
@@ -484,7 +484,7 @@ std::string Reloads::Reload::undo(const std::string& why) {
     if (plugin.warm() == nullptr) { // nobody has served before
       unwanted.fail(refuse(RefusalCode::NotReloaded, plugin.name(), {why}));
     } else {
-      change_hands_back(plugin);
+      change_hands_back(reloads_.around.plugins, plugin);
       reloads_.depart(plugin, unwanted);
     }
   }

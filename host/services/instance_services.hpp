@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -113,7 +114,8 @@ struct InstanceServices {
   const std::string plugin; ///< name in plugins.toml
   const std::vector<std::string> required;
   sy_host host{};
-  std::string manifest_id; ///< as the next one, constant after init
+  std::string manifest_id;                         ///< as the next two, constant after init
+  std::map<std::string, std::uint32_t> min_minors; ///< of `required`
   std::optional<Lineage> lineage;
 
   std::atomic<ServicePhase> phase{ServicePhase::Init};

@@ -12,6 +12,7 @@ namespace {
 struct Provider {
   const void* table = nullptr;
   void* instance = nullptr;
+  std::uint32_t minor = 0;
 };
 
 /// One interface id, with room for a provider and the one before it. Lives as long as Interfaces,
@@ -49,6 +50,7 @@ struct sy_interface {
   switchyard::host::Quiescence& quiescence;
   const void* owner;
   std::string consumer;
+  std::uint32_t min_minor;
   bool closed = false; ///< guarded by quiescence.mutex
   std::atomic<bool> held{false};
   switchyard::host::Leases leases[2]{{this}, {this}};
@@ -103,17 +105,26 @@ Interfaces::Interfaces() : state_{std::make_unique<State>()} {}
 Interfaces::~Interfaces() = default;
 
 std::vector<std::string> Interfaces::publish(
-    std::string_view id, const void* table, void* provider, Clock::time_point deadline) {
+    std::string_view id,
+    const void* table,
+    void* provider,
+    Clock::time_point deadline,
+    std::uint32_t minor) {
   std::unique_lock lock{state_->quiescence.mutex};
   auto& slot = state_->slot(id);
   auto* place = slot.place_for(provider);
   if (place->instance != provider) {
     auto consumers = state_->wait_for_leases(lock, slot, slot.number(place), deadline);
     if (!consumers.empty()) return consumers;
-    *place = {table, provider};
+    *place = {table, provider, minor};
   }
   slot.current = place;
   return {};
+}
+
+bool Interfaces::knows(std::string_view id, const void* provider) const {
+  const std::lock_guard lock{state_->quiescence.mutex};
+  return std::ranges::count(state_->slot(id).providers, provider, &Provider::instance) != 0;
 }
 
 std::vector<std::string>
@@ -161,12 +172,13 @@ void Interfaces::release_hold(const void* owner, std::string_view id) {
   }
 }
 
-sy_interface* Interfaces::open(const void* owner, std::string_view consumer, std::string_view id) {
+sy_interface* Interfaces::open(
+    const void* owner, std::string_view consumer, std::string_view id, std::uint32_t min_minor) {
   const std::lock_guard lock{state_->quiescence.mutex};
   state_->free_closed();
   return state_->handles
-      .emplace_back(
-          new sy_interface{state_->slot(id), state_->quiescence, owner, std::string{consumer}})
+      .emplace_back(new sy_interface{
+          state_->slot(id), state_->quiescence, owner, std::string{consumer}, min_minor})
       .get();
 }
 
@@ -196,15 +208,14 @@ sy_status Interfaces::acquire(sy_interface* handle, sy_lease* lease) noexcept {
     leases.out.fetch_add(1);
     // Counted before this look, and whoever takes a provider away looks at the count after it has
     // changed `current`: one of the two sees the other.
-    if (handle->held) {
-      handle->quiescence.give_back(leases.out);
-      return SY_REVOKED;
-    }
-    if (slot.current.load() == provider) {
+    const bool held = handle->held;
+    const bool stays = slot.current.load() == provider;
+    if (!held && stays && provider->minor >= handle->min_minor) {
       *lease = {provider->table, provider->instance, &leases};
       return SY_OK;
     }
     handle->quiescence.give_back(leases.out);
+    if (held || stays) return SY_REVOKED;
   }
 }
 
@@ -224,7 +235,9 @@ const sy_interfaces& interfaces_table() noexcept {
             auto& services = InstanceServices::of(host);
             const auto usable = services.may_use(id, error);
             if (usable != SY_OK) return usable;
-            *handle = services.shared.interfaces.open(&services, services.plugin, id);
+            const auto wanted = services.min_minors.find(id);
+            const auto minor = wanted == services.min_minors.end() ? 0 : wanted->second;
+            *handle = services.shared.interfaces.open(&services, services.plugin, id, minor);
             return usable;
           },
       .close = Interfaces::close,

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -31,8 +32,15 @@ public:
   /// still be called until it is revoked; whoever was there before that must have no lease out,
   /// which this waits for until `deadline`. Returns the names of the consumers that hold such a
   /// lease: then nothing has changed.
-  [[nodiscard]] std::vector<std::string>
-  publish(std::string_view id, const void* table, void* provider, Clock::time_point deadline);
+  [[nodiscard]] std::vector<std::string> publish(
+      std::string_view id,
+      const void* table,
+      void* provider,
+      Clock::time_point deadline,
+      std::uint32_t minor = 0);
+
+  /// Whether `provider` has been published for `id`, and not been revoked.
+  [[nodiscard]] bool knows(std::string_view id, const void* provider) const;
 
   /// Ends `provider`'s part in `id`: if leases lead to it, acquire() says SY_REVOKED from now on.
   /// Waits until no lease on it is out, at most until `deadline`; returns the names of the
@@ -48,9 +56,13 @@ public:
   [[nodiscard]] bool hold(const void* owner, std::string_view id, Clock::time_point deadline);
   void release_hold(const void* owner, std::string_view id);
 
-  /// A handle for `owner`, which is whatever identifies an instance; `consumer` is its name.
-  [[nodiscard]] sy_interface*
-  open(const void* owner, std::string_view consumer, std::string_view id);
+  /// A handle for `owner`, which is whatever identifies an instance; `consumer` is its name. A
+  /// provider below `min_minor` is as none to it.
+  [[nodiscard]] sy_interface* open(
+      const void* owner,
+      std::string_view consumer,
+      std::string_view id,
+      std::uint32_t min_minor = 0);
 
   /// Closes every handle of `owner`. Returns how many leases of it are still out.
   [[nodiscard]] std::size_t close_all(const void* owner);

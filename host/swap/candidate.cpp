@@ -3,6 +3,7 @@
 #include <host/swap/flip.hpp>
 #include <host/swap/hand_over.hpp>
 
+#include <algorithm>
 #include <string>
 
 namespace switchyard::host {
@@ -13,6 +14,21 @@ using enum RefusalCode;
 /// How often it must say in a row that it is well before it serves.
 constexpr int kHealthChecks = 3;
 
+/// What is registered with the one that serves would be bound nowhere.
+OrRefusal<void> stays_registrar(const Generations& plugin) {
+  const auto& before = plugin.serving();
+  if (before.state() != PluginState::Serving) return {};
+  const auto& had = before.manifest()->provides;
+  for (const auto& has : plugin.candidate()->manifest()->provides) {
+    const auto was = std::ranges::find(had, has.interface, &ProvidedInterface::interface);
+    if (has.registrar || was == had.end() || !was->registrar) continue;
+    const auto keys = before.services().shared.journal.registered_with(has.interface);
+    if (!keys.empty())
+      return refuse(RegistrarDropped, plugin.name(), {has.interface, keys.front()});
+  }
+  return {};
+}
+
 } // namespace
 
 OrRefusal<void> try_out(Instance& fresh) {
@@ -21,6 +37,7 @@ OrRefusal<void> try_out(Instance& fresh) {
 }
 
 OrRefusal<void> begin_work(Generations& plugin, HandOver* hand_over) {
+  if (auto stays = stays_registrar(plugin); !stays) return stays;
   auto& candidate = *plugin.candidate();
   const auto active = hand_over != nullptr ? hand_over->forward() : candidate.activate();
   if (active && !candidate.unbound().empty())

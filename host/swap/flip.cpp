@@ -102,7 +102,10 @@ OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin
   return {};
 }
 
-void change_hands_back(Generations& plugin) {
+void change_hands_back(const SwapSurroundings& around, Generations& plugin) {
+  EdgesHeld edges{around.services.interfaces, users_of(plugin, around.plugins, OnSwap::DrainFirst)};
+  // One that does not let go may hang in the very generation that is to leave.
+  static_cast<void>(edges.hold(Interfaces::Clock::now() + around.config.limits.control_timeout));
   static_cast<void>(plugin.warm()->take_registrations(&plugin.serving())); // its keys were kept
   static_cast<void>(plugin.warm()->publish());                             // and its place
   plugin.demote();
@@ -118,14 +121,14 @@ OrRefusal<std::chrono::microseconds> flip(const SwapSurroundings& around, Genera
   const auto stuck = around.follow_plugins();
   if (!stuck || !replaces) return took;
 
-  change_hands_back(plugin);
+  change_hands_back(around, plugin);
   static_cast<void>(reroute(around)); // the stuck loop finds the old routes when it goes on
   fresh.give_up("a loop that is stuck may still lead to it");
   return refuse(LoopStuck, plugin.name(), {*stuck});
 }
 
 bool flip_back(const SwapSurroundings& around, Generations& plugin) {
-  change_hands_back(plugin);
+  change_hands_back(around, plugin);
   const bool followed = !reroute(around); // before anything waits for the disk
   revert(around, plugin);
   return followed;

@@ -21,7 +21,7 @@ class Instance;
 [[nodiscard]] OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin);
 
 /// Undoes it: the warm generation has it all again, and the one after it leaves.
-void change_hands_back(Generations& plugin);
+void change_hands_back(const SwapSurroundings& around, Generations& plugin);
 
 /// The candidate of `plugin` takes the place of the generation that serves, which is warm then:
 /// change_hands(), and new connections, each in one step. Tells how long these took, and returns

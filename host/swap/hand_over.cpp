@@ -23,9 +23,13 @@ bool HandOver::needed(const Generations& plugin) {
 OrRefusal<void> HandOver::possible(const Generations& plugin) {
   const auto& before = plugin.serving();
   const auto& fresh = *plugin.candidate();
+  if (before.state() == PluginState::Retained && before.manifest()->exclusive)
+    return refuse(ExclusiveGivenUp, plugin.name(), {std::to_string(before.generation())});
   if (before.state() != PluginState::Serving) return {};
   if (before.manifest()->exclusive != fresh.manifest()->exclusive)
     return refuse(ExclusiveDiffers, plugin.name(), {fresh.manifest()->version});
+  if (before.manifest()->id != fresh.manifest()->id)
+    return refuse(ExclusiveOther, plugin.name(), {before.manifest()->id, fresh.manifest()->id});
   if (format(before, fresh)) return {};
   return refuse(
       StateUnreadable,

@@ -113,6 +113,7 @@ list(APPEND versions exclusive_one_way)
 # The same behind another tag, beside it in one server.
 file(READ exclusive/manifest.json manifest)
 string(JSON manifest SET "${manifest}" protocols 0 "{\"name\": \"test.other\", \"tag\": 66}")
+string(JSON manifest SET "${manifest}" id "\"test.other\"")
 file(CONFIGURE OUTPUT ${swapped}/other.json CONTENT "${manifest}" @ONLY)
 switchyard_add_plugin(exclusive_other SOURCES exclusive/exclusive.c MANIFEST ${swapped}/other.json LINK switchyard_warnings)
 set_target_properties(exclusive_other PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${swapped})

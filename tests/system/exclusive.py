@@ -202,6 +202,11 @@ class Exclusive(unittest.TestCase):
             self.swap(server, "hang_in_quiesce")
             said = self.swap(server, "good", expected=1)
             self.assertRegex(said, r"quiesce\(\) did not return within 4 s.*restart the server")
+            self.assertIn("may still be at work: restart the server", self.swap(server, "good", expected=1))
+
+    def test_hands_nothing_to_another_plugin(self):
+        with self.server() as server:
+            self.assertIn("is test.exclusive and hands nothing over to test.other", self.swap(server, "other", expected=1))
 
     def test_one_that_does_not_let_go_serves_on(self):
         with self.server() as server:

@@ -65,7 +65,8 @@ typedef struct sy_plugin {
   sy_status (*check_config)(sy_string config, sy_error* error);
 
   /* Makes an instance. Registrations, metrics and interface handles are made here; no outgoing
-   * work. [control] */
+   * work. Of a plugin that provides an interface no two that live have the same address. [control]
+   */
   sy_status (*init)(const sy_host* host, sy_string config, sy_instance** instance, sy_error* error);
 
   /* Gets ready without taking anything that a second instance could not share. [control] */

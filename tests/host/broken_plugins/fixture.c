@@ -27,8 +27,11 @@
 #else
 #define PROTOCOLS ""
 #endif
+#if !defined(PROVIDES_MORE)
+#define PROVIDES_MORE ",\"minor\":2,\"registrar\":true"
+#endif
 #if defined(PROVIDES)
-#define PROVIDED ",\"provides\":[{\"interface\":\"" PROVIDES "\",\"minor\":2,\"registrar\":true}]"
+#define PROVIDED ",\"provides\":[{\"interface\":\"" PROVIDES "\"" PROVIDES_MORE "}]"
 #else
 #define PROVIDED ""
 #endif
@@ -244,6 +247,9 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
   return SY_INTERNAL;
 #elif defined(NO_INSTANCE)
   return SY_OK;
+#elif defined(SAME_INSTANCE)
+  *made = (sy_instance*)1;
+  return SY_OK;
 #endif
   IN_CPP();
   instance = calloc(1, sizeof *instance);
@@ -356,7 +362,9 @@ drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* contex
 }
 
 static void abort_all(sy_instance* instance) {
+#if defined(DRAIN_IN_ABORT)
   if (instance->drained != NULL) instance->drained(instance->drained_context);
+#endif
 }
 
 static sy_status stop(sy_instance* instance, sy_error* error) {
@@ -364,7 +372,7 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
   hang();
 #elif defined(FAIL_IN_STOP)
   return failure(error, SY_INTERNAL, "a thread does not end");
-#elif defined(HOLD_LEASE)
+#elif defined(HOLD_LEASE) || defined(SAME_INSTANCE)
   (void)error;
 #else
   (void)error;
@@ -374,7 +382,9 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
 }
 
 static void destroy(sy_instance* instance) {
+#if !defined(SAME_INSTANCE)
   free(instance);
+#endif
 }
 
 static const void* query(sy_instance* instance, const char* interface_id) {

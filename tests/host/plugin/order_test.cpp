@@ -119,6 +119,17 @@ TEST(Order, ShowsTheWholeCircle) {
           "plugin on: requires x/1 of plugin a, which does not serve"));
 }
 
+TEST(Order, RefusesACircleOfRestarts) {
+  Scene scene{"a x ? y\nb y < x"};
+  scene.manifests[0].requires_[0].on_swap = OnSwap::Restart;
+  EXPECT_THAT(scene.problems(), IsEmpty());
+  scene.manifests[1].requires_[0].on_swap = OnSwap::Restart;
+  EXPECT_THAT(scene.names(), IsEmpty());
+  EXPECT_THAT(
+      scene.problems().at(0),
+      testing::StartsWith("plugin a: is restarted with itself through others (a -> b -> a)"));
+}
+
 TEST(Order, TakesTheFirstOfTwoProviders) {
   const Scene scene{"a x\nb x\nc < x"};
   EXPECT_THAT(scene.names(), ElementsAre("a", "c"));

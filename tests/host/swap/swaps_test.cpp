@@ -12,6 +12,8 @@
 #include <tests/host/swap/policy.hpp>
 #include <tests/host/swap/run_until.hpp>
 
+#include <thread>
+
 namespace switchyard::host {
 namespace {
 
@@ -237,6 +239,56 @@ TEST_F(Swapping, LetsNobodyComeToNeedWhatMayBeTakenBack) {
   EXPECT_THAT(
       answer(swaps->swap("two", yard.put("alarm_well"))),
       HasSubstr("shares interfaces with plugin one, which is in its rollback window"));
+}
+
+TEST_F(Swapping, LetsNobodyTakeWhatAWarmGenerationHas) {
+  yard.config.swap.window = 1h;
+  start({"tag_64", "two"});
+  EXPECT_EQ(answer(swaps->swap("tag_64", yard.put("one"))), "");
+  EXPECT_THAT(
+      answer(swaps->swap("two", yard.put("tag_64_too"))),
+      AllOf(HasSubstr("would keep plugin tag_64 from being taken back"), HasSubstr("tag 64")));
+}
+
+TEST_F(Swapping, GivesNoLeaseOnAProviderThatIsTooOld) {
+  start({"clock", "alarm_newer_optional"});
+  auto& user = plugin("alarm_newer_optional").serving();
+  EXPECT_THAT(user.health().error().text, HasSubstr("no clock"));
+  EXPECT_EQ(answer(swaps->swap("clock", yard.put("clock_newer"))), "");
+  EXPECT_TRUE(user.health());
+}
+
+TEST_F(Swapping, RefusesAProviderThatCannotBeToldFromTheOneBefore) {
+  start({"clock_same_instance"});
+  EXPECT_THAT(answer(swaps->swap("clock_same_instance", "")), HasSubstr("the same instance"));
+  EXPECT_TRUE(yard.services.interfaces.knows(
+      "test.clock/1", plugin("clock_same_instance").serving().handle()));
+}
+
+TEST_F(Swapping, RefusesAProviderThatWouldDropWhatIsRegistered) {
+  start({"clock", "alarm_well"});
+  EXPECT_THAT(
+      answer(swaps->swap("clock", yard.put("clock_no_registrar"))),
+      HasSubstr("does not say \"registrar\" of test.clock/1 any more"));
+}
+
+TEST_F(Swapping, WaitsInARollbackTooForWhoWantsToLetGoFirst) {
+  yard.config.swap.window = 1h;
+  start({"clock", "alarm_drain_first"});
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  auto* handle = yard.services.interfaces.open(
+      &plugin("alarm_drain_first").serving().services(), "alarm_drain_first", "test.clock/1");
+  sy_lease held{};
+  ASSERT_EQ(Interfaces::acquire(handle, &held), SY_OK);
+  std::jthread user{[&] { // until it is kept away, or led elsewhere
+    sy_lease next{};
+    while (Interfaces::acquire(handle, &next) == SY_OK && next.provider == held.provider)
+      Interfaces::release(&next);
+    EXPECT_EQ(next.provider, nullptr);
+    Interfaces::release(&next);
+    Interfaces::release(&held);
+  }};
+  EXPECT_EQ(answer(swaps->take_back("clock")), "");
 }
 
 TEST_F(Swapping, LeavesAProviderThatAUserWantsPinned) {
