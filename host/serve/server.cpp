@@ -183,6 +183,8 @@ std::vector<std::string> Server::start() {
 std::vector<std::string> Server::judge(
     const Config& next, const RouteTable& routes, std::vector<std::string>& warnings) const {
   auto problems = Listening::judge(next, in_use_.listening, inherited_);
+  for (auto& problem : inherited_.without_listener(next)) // the next start would refuse it
+    problems.push_back(std::move(problem));
   const auto made = with_tls({}, next, routes, server_names_);
   if (!made) {
     problems.push_back(made.error());

@@ -121,19 +121,19 @@ class Replaced(unittest.TestCase):
             self.write(first.getsockname(), host={"loops": 1})
             self.refused(r"listener 'listener0' is given 2 sockets by LISTEN_FDS and has 1 loops", first, second)
 
-    def test_a_reload_leaves_them_and_finds_them_again(self):
+    def test_a_reload_leaves_none_of_them_without_a_listener(self):
         with listening() as first, listening() as second:
             self.write(first.getsockname(), second.getsockname())
             server = self.start(first, second)
             server.wait_for_line(r"\bready\b")
             self.write(first.getsockname())
+            self.assertIn("which LISTEN_FDS passes", command("reload", "--dry-run", "--socket", self.control, expected=1))
+            self.write(second.getsockname(), first.getsockname())
             command("reload", "--socket", self.control)
-            with wire.dial(second.getsockname()) as waiting:  # nobody accepts there now
-                self.write(first.getsockname(), second.getsockname())
-                command("reload", "--socket", self.control)
-                wire.ping(waiting, opening=bytes([wire.RPC]))
+            with wire.dial(second.getsockname()) as connection:
+                wire.ping(connection, opening=bytes([wire.RPC]))
             accepted = [each["accepted"] for each in json.loads(command("status", "--json", "--socket", self.control))["listeners"]]
-            self.assertEqual(accepted, [0, 1])
+            self.assertEqual(accepted, [1, 0])
             server.stop()
 
     def refused(self, sentence, *sockets, **how):
