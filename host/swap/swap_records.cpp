@@ -272,10 +272,10 @@ json::object SwapRecords::describe(std::string_view plugin) const {
   if (found == records_.end()) return {};
   const auto& record = found->second;
   json::object object;
-  if (!record.now.configured) {
-    object["source"] = record.now.source;
-    object["version"] = record.now.version;
-    object["sha256"] = record.now.sha256;
+  if (const auto& used = in_use(record); !used.configured) {
+    object["source"] = used.source;
+    object["version"] = used.version;
+    object["sha256"] = used.sha256;
   }
   if (record.crashes != 0) object["crashes"] = record.crashes;
   if (record.quarantined) {

@@ -329,6 +329,7 @@ class Crashes(VersionCase):
         self.assertEqual(self.plugin()["sha256"], good)
         self.assertEqual(self.says(), b"good\n")
         self.assertIn("swapped (quarantine)", self.ask("status"))
+        self.assertNotIn(str(self.bad), self.ask("plugin", "why", "swapped"), "it is not what serves")
         self.assertRegex(self.ask("plugin", "why", "swapped"), r"quarantine +version 1\.0\.0 \(sha256 [0-9a-f]{16}\) has crashed 2 times")
         process.stop()
 
