@@ -3,6 +3,7 @@
 namespace switchyard::host {
 
 std::string describe(const std::string& file, const Problem& problem) {
+  if (problem.line == 0 && problem.text.starts_with(file + ':')) return problem.text;
   auto line = file;
   if (problem.line != 0) line += ":" + std::to_string(problem.line);
   line += ": ";
