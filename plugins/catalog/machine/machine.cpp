@@ -95,7 +95,7 @@ Machine::Machine(
       leadership_{std::move(leadership)} {
   std::error_code error;
   fs::create_directory(directory_, error);
-  fs::permissions(directory_, fs::perms::owner_all, error);
+  if (!error) fs::permissions(directory_, fs::perms::owner_all, error);
   if (error) throw Failure{SY_INVALID, "cannot make " + directory_ + ": " + error.message()};
   name_ = read_current(directory_);
   remove_all_but(directory_, name_);
