@@ -122,7 +122,7 @@ void Instance::health() {
 
 void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
   if (draining_.exchange(true)) return done();
-  node_.leave([this, done] {
+  node_.drain([this, done] {
     close_connections();
     done();
   });

@@ -32,6 +32,13 @@ Call* Calls::find(CallId id) noexcept {
   return at == calls_.end() ? nullptr : &at->second.call;
 }
 
+Call* Calls::find_restore() noexcept {
+  for (auto& [id, held] : calls_) {
+    if (std::holds_alternative<Call::Restore>(held.call.what)) return &held.call;
+  }
+  return nullptr;
+}
+
 void Calls::finish(
     CallId id,
     sy_status status,

@@ -68,6 +68,9 @@ public:
   /// Null when it has ended, of its time perhaps.
   [[nodiscard]] Call* find(CallId id) noexcept;
 
+  /// One that is a Call::Restore; null without any.
+  [[nodiscard]] Call* find_restore() noexcept;
+
   /// It ends once `index` is applied.
   void await(CallId id, std::uint64_t index) { awaiting_.emplace_hint(awaiting_.end(), index, id); }
 

@@ -168,6 +168,10 @@ public:
   /// Hands leadership over, if there is somebody; `then` is called once. [control]
   void leave(std::function<void()> then);
 
+  /// The same once a restore that is under way has ended: this server would contradict the next
+  /// leader with a state that nobody else has. [control]
+  void drain(std::function<void()> then);
+
   /// Throws Failure. [control]
   void health();
 

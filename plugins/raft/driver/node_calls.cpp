@@ -126,6 +126,32 @@ sy_status Node::state(sy_raft_tell tell, void* context) {
   return SY_OK;
 }
 
+void Node::drain(std::function<void()> then) {
+  struct Awaited {
+    Node& node;
+    sy_raft_done done;
+    void* context;
+    std::function<void()> then;
+  };
+
+  std::unique_lock lock{mutex_};
+  auto* restore = calls_.find_restore();
+  if (restore == nullptr) {
+    lock.unlock();
+    return leave(std::move(then));
+  }
+  restore->context = new Awaited{*this, restore->done, restore->context, std::move(then)};
+  restore->done = [](void* context,
+                     sy_status status,
+                     std::uint64_t index,
+                     sy_bytes result,
+                     const sy_error* error) {
+    const std::unique_ptr<Awaited> self{static_cast<Awaited*>(context)};
+    self->done(self->context, status, index, result, error);
+    self->node.drain(std::move(self->then));
+  };
+}
+
 /// Within its time: the transfer has an end of its own, that of an election.
 void Node::leave(std::function<void()> then) {
   struct Leaving {
