@@ -207,6 +207,22 @@ class Swap(unittest.TestCase):
                 until(lambda: node.exchange("sum").startswith("ok"), "it has caught up")
             self.check(cluster, load)
 
+    def test_a_leader_without_a_state_machine_gives_way(self):
+        with self.cluster() as cluster:
+            leader = cluster.leader()
+            leader.hang_up()
+            tables = leader.server.file.read_text().split("\n\n")
+            leader.server.file.write_text("\n\n".join(table for table in tables if "raft_kv" not in table))
+            self.assertRegex(command("reload", "--socket", leader.server.socket), "raft_kv +removed")
+            until(lambda: any(node.leads() for node in cluster.alive(leader)), "another one leads")
+
+    def test_an_address_that_the_cluster_does_not_know_is_told(self):
+        node = Ours("s1", self.directory).start(bootstrap=True, swap={"pause": "10s"})
+        self.addCleanup(node.kill)
+        node.server.file.write_text(node.server.file.read_text().replace(node.address + '", ', '127.0.0.1:1", '))
+        command("reload", "--socket", node.server.socket)
+        node.server.wait_for_line(f"the cluster knows this server at {node.address}, but .* 127.0.0.1:1")
+
 
 if __name__ == "__main__":
     unittest.main()

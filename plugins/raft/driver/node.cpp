@@ -60,6 +60,7 @@ void Node::begin(Open open) {
       if (!locked) lock_.reset();
       throw;
     }
+    warn_of_address();
     ending_ = refusing_ = quiet_ = false;
     cancelled_ = false;
     wanted_ = begun_ = 0;
@@ -78,6 +79,18 @@ void Node::begin(Open open) {
     throw;
   }
   wake_home();
+}
+
+/// It is no fault of a moment: a server that moves is first started at its new address.
+void Node::warn_of_address() const {
+  const auto& own = settings_.core;
+  const auto* known = core_->configurations().latest().find(own.id);
+  if (known == nullptr || known->address == own.address) return;
+  host_.log(
+      SY_LOG_WARN,
+      "the cluster knows this server at " + known->address + ", but while it leads it names " +
+          own.address + ": correct address, or \"switchyard cluster add " + own.id + ' ' +
+          own.address + '"');
 }
 
 void Node::work() {
@@ -316,6 +329,9 @@ void Node::exchange(
   if (leaves && come && !closed()) {
     if (auto machine = Machine::held(machine_)) displaced_.push_back(std::move(machine));
   }
+  constexpr int kElectionsToReturn = 3; // it may only be about to be replaced
+  machine_left_ = !come;
+  gives_way_after_ = come ? Time{} : now() + kElectionsToReturn * settings_.core.election_timeout;
   machine_ = come;
   machine_placed_ = false;
   machine_error_ = std::exchange(inherited_error_, {});

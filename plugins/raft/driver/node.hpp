@@ -258,6 +258,7 @@ private:
   // node.cpp
   template <class Open>
   void begin(Open open);
+  void warn_of_address() const;
   void work();
   void close();
   void forget_machine_error();
@@ -350,6 +351,7 @@ private:
   std::vector<std::shared_ptr<const Machine>> displaced_; ///< are to be told
   bool machine_placed_ = false;
   std::string machine_error_;
+  bool machine_left_ = false;   ///< and no other has come
   Time gives_way_after_{};      ///< when it cannot apply and leads again
   std::string inherited_error_; ///< of the state machine that is about to be bound
   std::uint64_t apply_to_ = 0;

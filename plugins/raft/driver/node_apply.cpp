@@ -154,7 +154,8 @@ void Node::machine_failed(std::string text) {
 void Node::give_way() {
   constexpr int kElections = 10;
   const auto time = now();
-  if (machine_error_.empty() || leader_.role != Role::Leader || time < gives_way_after_) return;
+  const auto applies_nothing = !machine_error_.empty() || machine_left_;
+  if (!applies_nothing || leader_.role != Role::Leader || time < gives_way_after_) return;
   gives_way_after_ = time + kElections * settings_.core.election_timeout;
   files_.post([this] { leave([] {}); });
 }
