@@ -123,20 +123,23 @@ Task<> Upkeep::stay_connected(std::string id) {
     const auto address =
         addresses.Get(static_cast<int>(next++ % static_cast<std::uint32_t>(addresses.size())));
     const auto begin = Workers::Clock::now();
-    const auto code = co_await converse(*peering, dialled.secret, address);
+    bool heard = false;
+    const auto code = co_await converse(*peering, dialled.secret, address, heard);
     if (code == peerstream::kOk) co_return;
-    // One that has lasted was a good one: whatever ended it is new.
+    // One that has lasted was a good one: whatever ended it is new. So was one that the peer has
+    // taken and then left, as for a swap.
     const auto lasted = Workers::Clock::now() - begin > peerstream::Exchange::kHeartbeatInterval;
-    failures = lasted ? 1 : failures + 1;
+    const auto left = heard && (code == peerstream::kUnavailable || code == peerstream::kUnknown);
+    failures = lasted || left ? 1 : failures + 1;
     dialled.pause = std::make_shared<Signal>();
     look_soon(); // for what has changed while it talked
     co_await wait(dialled.pause, peerstream::retry_delay(code, failures));
   }
 }
 
-/// How it ended; OK: for good.
+/// How it ended; OK: for good. `heard`: the peer has said something.
 Task<std::int32_t>
-Upkeep::converse(messages::Peering peering, std::string secret, std::string address) {
+Upkeep::converse(messages::Peering peering, std::string secret, std::string address, bool& heard) {
   GrpcChannel channel{server_.grpc(), target_of(peering, address)};
   GrpcStream stream{
       channel,
@@ -153,6 +156,7 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   sessions_.enter(peering.id(), session);
   const auto how = co_await session->talk(stream, std::move(message));
   const auto code = how.status.code();
+  heard = session->status().has_lastreceive();
   co_await ended(peering.id(), *session, how);
   stream.cancel();
   const auto end = co_await stream.ended();

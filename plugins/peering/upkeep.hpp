@@ -47,7 +47,8 @@ private:
   [[nodiscard]] std::optional<std::uint64_t> written(const std::string& id) const;
   Task<> dial(std::string id);
   Task<> stay_connected(std::string id);
-  Task<std::int32_t> converse(messages::Peering peering, std::string secret, std::string address);
+  Task<std::int32_t>
+  converse(messages::Peering peering, std::string secret, std::string address, bool& heard);
   Task<> clean_up(messages::Peering peering);
   Task<Outcome> remove(const messages::Peering& peering);
 
