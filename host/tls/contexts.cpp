@@ -69,14 +69,35 @@ std::string use_ca(SSL_CTX* context, const TlsConfig& config) {
   return {};
 }
 
+/// Where a connection has the name, a std::string, for which it was given a plugin's identity.
+int name_slot() {
+  static const int slot = SSL_get_ex_new_index(
+      0, nullptr, nullptr, nullptr, [](void*, void* name, CRYPTO_EX_DATA*, int, long, void*) {
+        delete static_cast<std::string*>(name);
+      });
+  return slot;
+}
+
+bool keep_name(SSL* connection, const char* name) {
+  auto kept = std::make_unique<std::string>(name);
+  return SSL_set_ex_data(connection, name_slot(), kept.get()) == 1 && kept.release() != nullptr;
+}
+
 /// Who asks for one of the ListenerNames in `argument`, which may be null, is served as that says.
 /// A server without a certificate answers others with alert unrecognized_name, as Consul does.
 int choose_identity(SSL* connection, int* alert, void* argument) {
   const auto* listener = static_cast<const ListenerNames*>(argument);
   const char* name = SSL_get_servername(connection, TLSEXT_NAMETYPE_host_name);
+  // The ClientHello behind a HelloRetryRequest is to name the same (RFC 8446 §4.1.2), but OpenSSL
+  // takes any: a client would be let in by the rule of one name and be known by another.
+  if (const auto* first = static_cast<std::string*>(SSL_get_ex_data(connection, name_slot()))) {
+    if (name != nullptr && *first == name) return SSL_TLSEXT_ERR_OK;
+    *alert = SSL_AD_ILLEGAL_PARAMETER;
+    return SSL_TLSEXT_ERR_ALERT_FATAL;
+  }
   if (listener != nullptr && name != nullptr) {
     if (const auto identity = listener->names->find(name, listener->of)) {
-      if (identity->use(connection)) return SSL_TLSEXT_ERR_OK;
+      if (identity->use(connection) && keep_name(connection, name)) return SSL_TLSEXT_ERR_OK;
       *alert = SSL_AD_INTERNAL_ERROR;
       return SSL_TLSEXT_ERR_ALERT_FATAL;
     }

@@ -87,6 +87,33 @@ TEST_F(ServerNamesTest, LetsNobodyPassTheServerPortWithoutACertificate) {
   EXPECT_FALSE(accepts("server.dc1.peering.example", plugin));
 }
 
+TEST_F(ServerNamesTest, LetsNobodyChangeTheNameThatHasLetThemIn) {
+  constexpr const char* kName = "server.dc1.peering.example";
+  EXPECT_EQ(names.install(owner("peering"), kName, identity()), "");
+  listener.verify_incoming = true;
+  const auto contexts = TlsContexts::load(&config, {}, {listener}, &names);
+  SSL_CTX_set1_groups_list((*contexts)->listener(0), "P-256");
+  const auto accepts_as = [&](const char* second) {
+    const Pair pair;
+    TlsSession server{(*contexts)->listener(0), pair.ends[0], TlsSession::Role::Server};
+    const std::unique_ptr<SSL, decltype(&SSL_free)> client{
+        SSL_new((*contexts)->client(false)), &SSL_free};
+    SSL_set_verify(client.get(), SSL_VERIFY_NONE, nullptr);
+    SSL_set1_groups_list(client.get(), "X25519:P-256"); // it sends a share of the first only
+    SSL_set_fd(client.get(), pair.ends[1]);
+    auto step = Step::WantRead;
+    for (const char* name : {kName, second, second}) { // ClientHello, ClientHello, Finished
+      SSL_set_tlsext_host_name(client.get(), name);
+      static_cast<void>(SSL_connect(client.get()));
+      if (step == Step::WantRead) step = server.handshake();
+    }
+    return step == Step::Done;
+  };
+  EXPECT_TRUE(accepts_as(kName));
+  EXPECT_FALSE(accepts_as("server.dc1.consul"));
+  EXPECT_FALSE(accepts_as(nullptr));
+}
+
 TEST_F(ServerNamesTest, LeavesTheHostItsNameUnderAWildcard) {
   names.reserve([](const std::string& name) { return name == "server.dc1.consul"; });
   EXPECT_EQ(names.install(owner("mesh"), "*.dc1.consul", identity()), "");
