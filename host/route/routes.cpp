@@ -92,8 +92,9 @@ taken(const Config& config, const std::vector<Route>& routes, const std::vector<
 std::vector<std::string> reached_through(
     const Config& config, std::span<const Manifest* const> manifests, std::size_t plugin) {
   const auto of_plugin = [&](const RequiredInterface& required) {
-    return std::ranges::count(
-               manifests[plugin]->provides, required.interface, &ProvidedInterface::interface) != 0;
+    return std::ranges::any_of(manifests[plugin]->provides, [&](const auto& provided) {
+      return provided.registrar && provided.interface == required.interface;
+    });
   };
   std::vector<std::string> names;
   for (std::size_t at = 0; at < manifests.size(); ++at) {

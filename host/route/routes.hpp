@@ -24,7 +24,7 @@ struct Route {
   std::optional<std::string> alpn;
   Place place; ///< where plugins.toml says it: the override, else the plugin
   std::optional<std::string> listener_alpn{};
-  /// Whom its clients reach: the plugin, and those that require an interface of it. By name.
+  /// Whom its clients reach: the plugin, and those that may register with it. By name.
   std::vector<std::string> reached{};
 
   friend bool operator==(const Route& a, const Route& b) noexcept {

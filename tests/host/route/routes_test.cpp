@@ -128,10 +128,12 @@ TEST(Routes, AreWhatListenersCanName) {
       "netrpc.single, netrpc.multi, grpc.internal, grpc.external");
 }
 
-TEST(Routes, ReachThoseThatUseTheirPlugin) {
+TEST(Routes, ReachThoseThatRegisterWithTheirPlugin) {
   Two two;
   two.grpc.provides.emplace_back().interface = "test.services/1";
   two.netrpc.requires_.emplace_back().interface = "test.services/1";
+  EXPECT_THAT(two.routing().table.by_protocol("grpc.external")->reached, ElementsAre("grpc"));
+  two.grpc.provides[0].registrar = true;
   const auto table = two.routing().table;
   EXPECT_THAT(table.by_protocol("grpc.external")->reached, ElementsAre("netrpc", "grpc"));
   EXPECT_THAT(table.by_protocol("netrpc.multi")->reached, ElementsAre("netrpc"));
