@@ -123,11 +123,12 @@ std::string_view name_of(int signal) noexcept {
   }
 }
 
-void report(int signal, const ucontext_t& context) noexcept {
+/// A signal that is `sent` by another process says nothing of the code that it has met.
+void report(int signal, bool sent, const ucontext_t& context) noexcept {
   const auto [counter, stack] = counter_and_stack(context);
-  const auto* slot = owner_of(counter);
+  const auto* slot = sent ? nullptr : owner_of(counter);
   auto address = counter;
-  if (slot == nullptr) std::tie(slot, address) = caller_on(stack);
+  if (slot == nullptr && !sent) std::tie(slot, address) = caller_on(stack);
   const auto in_it = slot != nullptr && address == counter;
   const std::string_view function = current_boundary.function.load();
 
@@ -140,6 +141,8 @@ void report(int signal, const ucontext_t& context) noexcept {
     line << (in_it ? " in plugin " : " in a call of plugin ") << slot->plugin << " generation "
          << slot->generation << " at offset ";
     line.hex(address - slot->begin) << " sha256=" << slot->sha256;
+  } else if (sent) {
+    line << " sent by another process";
   } else {
     line << " outside of every plugin at ";
     line.hex(counter);
@@ -162,7 +165,8 @@ void report(int signal, const ucontext_t& context) noexcept {
 
 void handle(int signal, siginfo_t* info, void* context) {
   if (!reporting.exchange(true)) {
-    report(signal, *static_cast<const ucontext_t*>(context));
+    const auto sent = info->si_code <= 0 && info->si_pid != ::getpid();
+    report(signal, sent, *static_cast<const ucontext_t*>(context));
   } else {
     // Another thread writes its report, which this one would end with the process.
     const timespec report_limit{1, 0};

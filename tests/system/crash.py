@@ -18,6 +18,13 @@ class Crash(VersionCase):
         self.assertEqual(self.crash(process), -signal.SIGSEGV)
         self.assertRegex(process.log, r"crashed signal=11 \(SIGSEGV\) thread=loop-\d in plugin swapped generation 1 ")
 
+    def test_by_a_signal_from_outside_is_no_plugins(self):
+        self.write()
+        process = self.start()
+        process.signal(signal.SIGABRT)
+        self.assertEqual(process.wait(), -signal.SIGABRT)
+        self.assertRegex(process.log, r"crashed signal=6 \(SIGABRT\) thread=\S+ sent by another process")
+
     def test_names_the_plugin_and_the_last_call_into_it(self):
         self.write(library=self.directory / "swapped_crash_in_serve.so")
         process = self.start()
