@@ -1,5 +1,6 @@
 #include "offline.hpp"
 
+#include <host/crash/crash_box.hpp>
 #include <host/plugin/plugin_set.hpp>
 #include <host/swap/swap_records.hpp>
 
@@ -44,8 +45,12 @@ Forecast forecast(const Config& config) {
     configured.push_back(records.error());
     return {std::move(configured), {}};
   }
+  records->pretend();
+  const auto crash = read_crash_record(config.host.data_dir + "/crash");
+  const auto counted = crash ? records->crashed(*crash) : std::nullopt;
   auto started = config;
   auto warnings = records->overlay(started);
+  if (counted) warnings.insert(warnings.begin(), *counted);
   if (started.plugins == config.plugins) return {std::move(configured), std::move(warnings)};
   auto problems = check_plugins(started);
   records->add_way_out(started, problems);

@@ -256,13 +256,18 @@ std::optional<CrashRecord> parse_crash_record(std::string_view text) {
   return crash;
 }
 
-std::optional<CrashRecord> take_crash_record(const std::string& file) {
+std::optional<CrashRecord> read_crash_record(const std::string& file) {
   std::ifstream input{file, std::ios::binary};
   std::string text(1024, '\0');
   input.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<std::size_t>(input.gcount()));
-  ::unlink(file.c_str());
   return parse_crash_record(text);
+}
+
+std::optional<CrashRecord> take_crash_record(const std::string& file) {
+  auto crash = read_crash_record(file);
+  ::unlink(file.c_str());
+  return crash;
 }
 
 } // namespace switchyard::host

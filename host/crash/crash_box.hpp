@@ -47,8 +47,10 @@ private:
 /// cannot be made.
 [[nodiscard]] bool install_crash_box(const std::string& file);
 
-/// Takes the record that a process before this one has left in `file`, which is removed. Nothing
-/// when it has not crashed.
+/// The record that a process before this one has left in `file`. Nothing when it has not crashed.
+[[nodiscard]] std::optional<CrashRecord> read_crash_record(const std::string& file);
+
+/// The same, and the file is removed.
 [[nodiscard]] std::optional<CrashRecord> take_crash_record(const std::string& file);
 
 /// The text of a record. Pure; anything but what a crash writes gives nothing.

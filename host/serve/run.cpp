@@ -184,8 +184,6 @@ public:
       if (const auto sentence = records_->crashed(*crash)) log_->error("{}", *sentence);
     }
     if (!install_crash_box(file)) log_->warn("a crash would leave no record: {}", file);
-    for (const auto& plugin : config.plugins) // the process has ended within the window
-      static_cast<void>(records_->taken_back(plugin.name));
     for (const auto& sentence : records_->overlay(config))
       log_->warn("{}", sentence);
     return std::nullopt;

@@ -106,6 +106,8 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
 
 std::vector<std::string> SwapRecords::overlay(Config& config) {
   std::vector<std::string> sentences;
+  for (const auto& plugin : config.plugins)
+    static_cast<void>(taken_back(plugin.name)); // the process has ended within the window
   for (auto& plugin : config.plugins) {
     const auto found = records_.find(plugin.name);
     if (found == records_.end()) continue;
@@ -309,6 +311,7 @@ void SwapRecords::save_again() {
 }
 
 void SwapRecords::save() {
+  if (pretends_) return;
   auto problem = make_copies();
   if (!problem) {
     const auto file = data_dir_ + "/swapped.json";

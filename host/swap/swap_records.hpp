@@ -37,8 +37,11 @@ public:
   [[nodiscard]] static boost::system::result<SwapRecords, std::string>
   open(const std::string& data_dir);
 
+  /// From now on nothing is written: for who only wants to know what a start would do.
+  void pretend() noexcept { pretends_ = true; }
+
   /// Puts what was swapped in, or what was before a version that is quarantined, in the place of
-  /// `config`'s own, if it can be used. A sentence for each, whether it is or not. Writes nothing.
+  /// `config`'s own, if it can be used. A sentence for each, whether it is or not.
   [[nodiscard]] std::vector<std::string> overlay(Config& config);
 
   /// Adds to `problems`, which keep a server with the overlaid `config` from starting, how to start
@@ -114,6 +117,7 @@ private:
   std::map<std::string, Original> owed_;      ///< copies that are to be made, by their paths
   std::set<std::string, std::less<>> unused_; ///< plugins whose records overlay() has left
   std::string unsaved_;
+  bool pretends_ = false;
 };
 
 } // namespace switchyard::host

@@ -323,6 +323,7 @@ class Crashes(VersionCase):
         self.swap(self.bad)
         for time in (1, 2):
             self.assertEqual(self.crash(process), -signal.SIGILL)
+            self.assertIn(f"has crashed {time} time", command("check", "--config", self.file), "which counts nothing")
             process = self.start()
             process.wait_for_line(rf"has crashed {time} time")
         self.assertIn("is quarantined and 1.0.0", process.log)
