@@ -108,11 +108,19 @@ void add_reload(CLI::App& app, Order& order) {
       "reload",
       "Apply what has changed in the configuration file: all of it, or nothing",
       order.target);
-  reload->add_flag("--dry-run", wanted.dry_run, "Only try it, and say what would change");
+  auto* dry_run =
+      reload->add_flag("--dry-run", wanted.dry_run, "Only try it, and say what would change");
   auto* keep =
       reload->add_flag("--keep", wanted.keep, "Keep versions that plugin swap has brought");
   reload->add_flag("--discard", wanted.discard, "Replace them by what the file says")
       ->excludes(keep);
+  reload
+      ->add_flag(
+          "--or-later",
+          wanted.or_later,
+          "If a swap is in the way, have the server reload once that has ended")
+      ->needs(keep)
+      ->excludes(dry_run);
   reload->callback([&order] {
     order.carry_out = [&order] { return host::reload(order.target, order.reload); };
   });

@@ -34,8 +34,9 @@ struct SwapOrder {
 /// What `reload` is to do.
 struct ReloadOrder {
   bool dry_run = false;
-  bool keep = false;    ///< versions that plugin swap has put in the place of the file's
-  bool discard = false; ///< the same
+  bool keep = false;     ///< versions that plugin swap has put in the place of the file's
+  bool discard = false;  ///< the same
+  bool or_later = false; ///< by the server itself, when a swap or a reload is in its way
 };
 
 /// Certificates that `cert create` makes; see proto/x509 for their contents.

@@ -26,7 +26,8 @@ ExitCode reload(const Target& target, const ReloadOrder& order) {
       {"command", "reload"},
       {"dry_run", order.dry_run},
       {"keep", order.keep},
-      {"discard", order.discard}};
+      {"discard", order.discard},
+      {"or_later", order.or_later}};
   std::error_code unknown;
   if (target.socket.empty())
     request["file"] = std::filesystem::absolute(target.config, unknown).native();

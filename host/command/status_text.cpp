@@ -280,6 +280,8 @@ std::string swap_text(const json::object& answer) {
 }
 
 std::string reload_text(const json::object& answer) {
+  if (const auto why = field(answer, "postponed"); !why.empty())
+    return "the server reloads later, and its log says how that ends; now " + why + '\n';
   const auto tried = field(answer, "dry_run") == "yes";
   const auto& changes = list(answer, "changes");
   auto text = field(answer, "file") + (tried ? " can be loaded" : " is loaded") +

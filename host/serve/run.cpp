@@ -154,9 +154,13 @@ public:
     if (error) return "host.data_dir " + directory + " cannot be made: " + error.message();
     auto socket = ControlServer::listen(
         *context_, control_socket(config_.host), [this](const json::object& request) {
-          return swaps_
-                     ? answer(server_, *swaps_, *reloads_, *records_, *cluster_, *plugins_, request)
-                     : failure("the server is starting or stopping");
+          if (!swaps_) return ControlReply{failure("the server is starting or stopping")};
+          if (const auto why = reload_waits();
+              why && text(request, "command") == "reload" && flag(request, "or_later")) {
+            hang_up();
+            return ControlReply{json::object{{"postponed", *why}}};
+          }
+          return answer(server_, *swaps_, *reloads_, *records_, *cluster_, *plugins_, request);
         });
     if (!socket) return socket.error();
     socket_ = std::move(*socket);
@@ -272,12 +276,18 @@ private:
     if (signal == SIGINT) context_->stop();
   }
 
+  /// What a reload would be refused for now, and not later.
+  [[nodiscard]] std::optional<std::string> reload_waits() const {
+    if (draining_) return std::nullopt;
+    if (reloads_->under_way()) return "another is under way";
+    return swaps_->open();
+  }
+
   /// A reload that nobody waits for, and that nobody can be asked about: swapped versions stay.
   void hang_up(bool postponed = false) {
-    const auto open = swaps_->open();
-    const auto waits = open || reloads_->under_way();
-    if (!waits || draining_) return static_cast<void>(reloads_->reload(Swapped::Keep, false));
-    if (!postponed) log_->info("reload waits: {}", open ? *open : "another is under way");
+    const auto waits = reload_waits();
+    if (!waits) return static_cast<void>(reloads_->reload(Swapped::Keep, false));
+    if (!postponed) log_->info("reload waits: {}", *waits);
     postponed_.expires_after(kPostponed);
     postponed_.async_wait([this](boost::system::error_code again) {
       if (!again) hang_up(true);

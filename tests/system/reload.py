@@ -12,6 +12,7 @@ import tempfile
 import unittest
 
 import wire
+from canary import Canary
 from exclusive import Counting
 from process import settles
 from server import PLUGINS, SANITIZED, Server, command, configuration
@@ -415,6 +416,14 @@ class Refuses(Reload):
     def test_while_a_swap_is_in_its_window(self):
         command("plugin", "swap", "swapped", version("swapped_good"), "--socket", self.server.socket)
         self.assertIn("plugin swapped is in its rollback window: reload once that has ended", self.refused(self.server))
+
+    def test_or_follows_once_the_swap_has_ended(self):
+        socket = "--socket", self.server.socket
+        Canary(self, self.server, "swapped", version("swapped_good"), 1)
+        self.assertIn("the server reloads later", command("reload", "--keep", "--or-later", *socket))
+        command("plugin", "rollback", "--canary", "swapped", *socket)
+        self.server.wait_for_line(r"\breloaded ")
+        self.assertIn("is loaded", command("reload", "--keep", "--or-later", *socket))
 
     def test_by_signal_as_well(self):
         self.write(self.server, plugins=swapped("fail_in_init"))
