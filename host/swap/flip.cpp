@@ -29,7 +29,7 @@ public:
   EdgesHeld(const EdgesHeld&) = delete;
   EdgesHeld& operator=(const EdgesHeld&) = delete;
 
-  /// The one that does not let go until `deadline`; null when all have.
+  /// The next one that does not let go until `deadline`; null when all others have.
   [[nodiscard]] const InterfaceUser* hold(Interfaces::Clock::time_point deadline) {
     while (held_ < users_.size()) {
       const auto& user = users_[held_++];
@@ -105,7 +105,9 @@ OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin
 void change_hands_back(const SwapSurroundings& around, Generations& plugin) {
   EdgesHeld edges{around.services.interfaces, users_of(plugin, around.plugins, OnSwap::DrainFirst)};
   // One that does not let go may hang in the very generation that is to leave.
-  static_cast<void>(edges.hold(Interfaces::Clock::now() + around.config.limits.control_timeout));
+  const auto deadline = Interfaces::Clock::now() + around.config.limits.control_timeout;
+  while (edges.hold(deadline) != nullptr) {
+  }
   static_cast<void>(plugin.warm()->take_registrations(&plugin.serving())); // its keys were kept
   static_cast<void>(plugin.warm()->publish());                             // and its place
   plugin.demote();

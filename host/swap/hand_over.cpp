@@ -23,7 +23,7 @@ bool HandOver::needed(const Generations& plugin) {
 OrRefusal<void> HandOver::possible(const Generations& plugin) {
   const auto& before = plugin.serving();
   const auto& fresh = *plugin.candidate();
-  if (before.state() == PluginState::Retained && before.manifest()->exclusive)
+  if (before.code_stays() && before.manifest()->exclusive)
     return refuse(ExclusiveGivenUp, plugin.name(), {std::to_string(before.generation())});
   if (before.state() != PluginState::Serving) return {};
   if (before.manifest()->exclusive != fresh.manifest()->exclusive)
