@@ -200,6 +200,15 @@ boost::system::result<void, std::string> Served::swap() const {
   return {};
 }
 
+void Served::wait_for_accepted(std::uint64_t count, std::chrono::milliseconds limit) const {
+  for (const auto deadline = Clock::now() + limit; Clock::now() < deadline; pause()) {
+    const auto status =
+        ask(directory_ + "/data/control.sock", {{"command", "status"}}, kReadyLimit);
+    if (!status || !status->contains("connections")) return; // it has gone, which is seen elsewhere
+    if (status->at("connections").at("accepted").to_number<std::uint64_t>() >= count) return;
+  }
+}
+
 std::uint64_t Served::connections_left(std::chrono::milliseconds limit) const {
   const auto deadline = Clock::now() + limit;
   for (;;) {

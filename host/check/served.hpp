@@ -66,6 +66,9 @@ public:
   /// Replaces the plugin by itself. A sentence when that is refused.
   [[nodiscard]] boost::system::result<void, std::string> swap() const;
 
+  /// Waits, at most `limit`, until so many connections have left the queues of its listeners.
+  void wait_for_accepted(std::uint64_t count, std::chrono::milliseconds limit) const;
+
   /// Waits, at most `limit`, until it has no connection open any more; how many are left.
   [[nodiscard]] std::uint64_t connections_left(std::chrono::milliseconds limit) const;
 

@@ -45,8 +45,10 @@ void under(
   auto served = Served::start(served_plugin(trial, plugin));
   if (!served) return result.find(said_by_host(served.error()));
   const auto alive = [&] { return !judge_alive(*served, when, result); };
+  std::uint64_t made = 0;
   const auto come_and_leave = [&](std::size_t count) {
-    behave(*served, count, how);
+    // On a busy machine all may have come and gone before the server has seen one.
+    if (behave(*served, count, how)) served->wait_for_accepted(made += count, kSettle);
     if (!alive()) return false;
     const auto left = served->connections_left(kSettle);
     if (left == 0) return true;
