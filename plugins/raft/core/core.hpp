@@ -105,6 +105,9 @@ public:
   [[nodiscard]] std::optional<SnapshotMeta>
   restore(CallId call, RequestId request, std::uint64_t above, Time now);
 
+  /// Ends a restore whose state is not in the log's place yet, as if it had not been asked for.
+  void abandon_restore() { end_restore(Outcome::Transferring); }
+
   /// Hands leadership over, to the voter that is furthest if `server` is empty.
   void transfer(CallId call, std::string_view server, Time now);
 

@@ -90,7 +90,7 @@ void Node::warn_of_address() const {
       SY_LOG_WARN,
       "the cluster knows this server at " + known->address + ", but while it leads it names " +
           own.address + ": correct address, or \"switchyard cluster add " + own.id + ' ' +
-          own.address + '"');
+          own.address + (known->voter() ? "\"" : " --nonvoter\""));
 }
 
 void Node::work() {
@@ -329,9 +329,7 @@ void Node::exchange(
   if (leaves && come && !closed()) {
     if (auto machine = Machine::held(machine_)) displaced_.push_back(std::move(machine));
   }
-  constexpr int kElectionsToReturn = 3; // it may only be about to be replaced
-  machine_left_ = !come;
-  gives_way_after_ = come ? Time{} : now() + kElectionsToReturn * settings_.core.election_timeout;
+  machine_seen_ = now();
   machine_ = come;
   machine_placed_ = false;
   machine_error_ = std::exchange(inherited_error_, {});

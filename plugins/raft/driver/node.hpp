@@ -168,8 +168,9 @@ public:
   /// Hands leadership over, if there is somebody; `then` is called once. [control]
   void leave(std::function<void()> then);
 
-  /// The same once a restore that is under way has ended: this server would contradict the next
-  /// leader with a state that nobody else has. [control]
+  /// The same, for good. A restore is abandoned if it can be, for a plugin that drains cannot dial;
+  /// else it ends first: this server would contradict the next leader with a state that nobody
+  /// else has. [control]
   void drain(std::function<void()> then);
 
   /// Throws Failure. [control]
@@ -351,9 +352,9 @@ private:
   std::vector<std::shared_ptr<const Machine>> displaced_; ///< are to be told
   bool machine_placed_ = false;
   std::string machine_error_;
-  bool machine_left_ = false;   ///< and no other has come
-  Time gives_way_after_{};      ///< when it cannot apply and leads again
-  std::string inherited_error_; ///< of the state machine that is about to be bound
+  std::optional<Time> machine_seen_; ///< last, by give_way()
+  Time gives_way_after_{};           ///< when it cannot apply and leads again
+  std::string inherited_error_;      ///< of the state machine that is about to be bound
   std::uint64_t apply_to_ = 0;
   std::uint64_t applied_ = 0;
   std::optional<LeaderChanged> leadership_; ///< to be told
@@ -364,6 +365,7 @@ private:
   RequestId restored_ = 0;                     ///< is to be installed; apply waits for that
   std::shared_ptr<const Machine> restored_by_; ///< has its state beside the present one
   bool install_written_ = false;
+  bool draining_ = false; ///< no restore begins
 
   // Snapshots.
   std::shared_ptr<const SnapshotFile> snapshot_; ///< the latest, durable

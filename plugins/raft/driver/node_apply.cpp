@@ -153,8 +153,12 @@ void Node::machine_failed(std::string text) {
 /// one. Not at once again, in case that no server can apply.
 void Node::give_way() {
   constexpr int kElections = 10;
+  constexpr int kElectionsToReturn = 3; // of a state machine that is only being replaced
   const auto time = now();
-  const auto applies_nothing = !machine_error_.empty() || machine_left_;
+  if (machine_) machine_seen_ = time;
+  const auto machine_left =
+      machine_seen_ && time > *machine_seen_ + kElectionsToReturn * settings_.core.election_timeout;
+  const auto applies_nothing = !machine_error_.empty() || machine_left;
   if (!applies_nothing || leader_.role != Role::Leader || time < gives_way_after_) return;
   gives_way_after_ = time + kElections * settings_.core.election_timeout;
   files_.post([this] { leave([] {}); });

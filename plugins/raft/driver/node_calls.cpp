@@ -134,6 +134,10 @@ void Node::drain(std::function<void()> then) {
     std::function<void()> then;
   };
 
+  turn([this](Core& core, Time, Effects&) {
+    draining_ = true;
+    core.abandon_restore();
+  });
   std::unique_lock lock{mutex_};
   auto* restore = calls_.find_restore();
   if (restore == nullptr) {

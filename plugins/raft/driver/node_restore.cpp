@@ -13,6 +13,7 @@ constexpr std::size_t kPieceBytes = 1U << 20;
 } // namespace
 
 void Node::start_restore(CallId id, const Call::Restore& restore, Time time, Effects& effects) {
+  if (draining_) return calls_.finish(id, SY_AGAIN, 0, "this server is leaving", effects.finished);
   if (!machine_error_.empty())
     return calls_.finish(
         id, SY_AGAIN, 0, "nothing is applied any more: " + machine_error_, effects.finished);

@@ -293,16 +293,18 @@ TEST_F(RaftTrouble, TakesCallsAgainWhenItGoesOnAfterAStateHasCome) {
   EXPECT_EQ(apply("b"), "2");
 }
 
-TEST_F(RaftTrouble, DrainsOnlyOnceARestoreHasEnded) {
+TEST_F(RaftTrouble, DrainsWithoutAStateThatNobodyElseWouldGet) {
   lead_with_one();
   std::unique_lock busy{one.busy};
   auto restored = begin_call(Call::Restore{file_of("another book"), 0});
-  std::promise<std::future_status> drained;
-  node->drain([&] { drained.set_value(restored.wait_for(std::chrono::seconds{0})); });
-  host.on_loop(0, [] {}); // a transfer would have been refused now
+  host.on_loop(0, [] {}); // the core has the call now
+  std::promise<void> drained;
+  node->drain([&] { drained.set_value(); });
   busy.unlock();
-  EXPECT_EQ(drained.get_future().get(), std::future_status::ready);
-  EXPECT_EQ(restored.get().status, SY_OK);
+  drained.get_future().wait();
+  EXPECT_EQ(restored.get().status, SY_RAFT_TRANSFERRING);
+  EXPECT_EQ(begin_call(Call::Restore{file_of("a third book"), 0}).get().status, SY_AGAIN);
+  EXPECT_EQ(apply("b"), "2");
 }
 
 /// A follower to which a leader has sent "a book", which its state machine is about to restore.
