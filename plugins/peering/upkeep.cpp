@@ -112,6 +112,8 @@ Task<> Upkeep::dial(std::string id) {
 
 /// Until the peering ends, or this server's term.
 Task<> Upkeep::stay_connected(std::string id) {
+  constexpr std::uint32_t kDeparturesMax = 8; // more are no upgrade: what it is told may fail it
+  std::uint32_t departures = 0;
   std::uint32_t failures = 0;
   std::uint32_t next = 0;
   auto& dialled = dialled_.at(id);
@@ -130,7 +132,8 @@ Task<> Upkeep::stay_connected(std::string id) {
     // taken and then left, as for a swap.
     const auto lasted = Workers::Clock::now() - begin > peerstream::Exchange::kHeartbeatInterval;
     const auto left = heard && (code == peerstream::kUnavailable || code == peerstream::kUnknown);
-    failures = lasted || left ? 1 : failures + 1;
+    departures = lasted ? 0 : departures + (left ? 1 : 0);
+    failures = lasted || (left && departures <= kDeparturesMax) ? 1 : failures + 1;
     dialled.pause = std::make_shared<Signal>();
     look_soon(); // for what has changed while it talked
     co_await wait(dialled.pause, peerstream::retry_delay(code, failures));
