@@ -12,6 +12,9 @@ struct Config {
   std::string data_dir = "data/catalog";
   std::string datacenter = "dc1";
 
+  /// Under TLS another server's certificate must name it: "server.<datacenter>.<domain>".
+  std::string server_name = "server.dc1.consul";
+
   /// How long a call waits for a leader.
   std::chrono::nanoseconds rpc_hold_timeout = std::chrono::seconds{7};
 

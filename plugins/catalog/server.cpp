@@ -92,7 +92,7 @@ Server::Server(const Host& host, Config config)
             return machine ? machine->applied() : 0;
           },
           [this](std::uint64_t index) { reap_tombstones(index); }},
-      remote_{host, outstanding_},
+      remote_{host, config_.server_name, outstanding_},
       peers_{
           raft_,
           workers_,
@@ -106,6 +106,7 @@ Server::Server(const Host& host, Config config)
       router_{
           host,
           config_.datacenter,
+          config_.server_name,
           config_.rpc_hold_timeout,
           raft_,
           leadership_,

@@ -6,15 +6,18 @@ import json
 import pathlib
 import subprocess
 import sys
+import tempfile
 import unittest
 
 from catalog_nodes import CLIENT, LIMIT, SOAK, Clustered  # first: it says where the others are
+import wire
+from certificates import Authority, client_context
 from raft_nodes import until
 from server import command
 
 sys.path.insert(0, str(pathlib.Path(__file__).with_name("dialogues")))
 
-from speaker import Speaker, pack  # noqa: E402
+from speaker import Speaker, decode, pack  # noqa: E402
 
 SWAPS = 10 if SOAK else 3
 CALLERS = 8
@@ -128,6 +131,21 @@ class Catalog(Clustered):
         for member in members:  # two of them follow
             self.works(member.client("mix", "-c", "8", "-streams", "8"))
             self.works(member.client("KVS.Get", "-stale", "-no-check"))
+
+    def test_under_tls_only_a_server_is_asked(self):
+        authority = Authority(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-"))) / "ca")
+        certificate, key = authority.issue("server")
+        tls = {"ca": authority.certificate, "certificate": certificate, "key": key, "verify_incoming": True, "verify_outgoing": True}
+
+        def answers(member):
+            with wire.handshake(wire.dial(member.server.address), client_context(authority, (certificate, key))) as connection:
+                wire.send(connection, bytes([wire.RPC]) + wire.request(1, "KVS.Get", pack({"Key": "k"})))
+                return not decode(connection.recv(4096))[0]["Error"]
+
+        for domain, answering in ("consul", 2), ("of.no.certificate", 1):
+            members = self.cluster(2, tls=tls, catalog={"domain": domain, "rpc_hold_timeout": "1s"})
+            until(lambda: any(map(answers, members)), "a leader")
+            until(lambda: sum(map(answers, members)) == answering, f"{answering} answer with the domain {domain}")
 
     def test_it_goes_on_without_one_of_three(self):
         members = self.cluster(3)

@@ -17,8 +17,8 @@ SECONDS = 20 if SOAK else 1
 class Member:
     """One of ours, whose directories outlive it."""
 
-    def __init__(self, directory, name, at, founders):
-        self.name, self.at = name, at
+    def __init__(self, directory, name, at, founders, tls=None, catalog=()):
+        self.name, self.at, self.tls = name, at, tls
         self.plugins = {
             "raft": {
                 "library": "raft.so",
@@ -32,13 +32,13 @@ class Member:
                     "lease_timeout": "1s",
                 },
             },
-            "catalog": {"library": "catalog.so", "config": {"data_dir": f"{directory}/catalog-{name}"}},
+            "catalog": {"library": "catalog.so", "config": {"data_dir": f"{directory}/catalog-{name}", **dict(catalog)}},
             "netrpc": {"library": "netrpc.so"},
         }
         self.start()
 
     def start(self):
-        self.server = Server(listeners=[{"name": "server", "address": self.at}], plugins=self.plugins, swap={"pause": "10s"})
+        self.server = Server(tls=self.tls, listeners=[{"name": "server", "address": self.at}], plugins=self.plugins, swap={"pause": "10s"})
 
     def kill(self):
         self.server.kill()
@@ -58,7 +58,7 @@ class Member:
 
 
 class Clustered(unittest.TestCase):
-    def cluster(self, size, started=None):
+    def cluster(self, size, started=None, **settings):
         """Of `size` founders, of which `started` are there, or all."""
         scratch = tempfile.TemporaryDirectory(prefix="sy-catalog-")
         self.addCleanup(scratch.cleanup)
@@ -66,7 +66,7 @@ class Clustered(unittest.TestCase):
         founders = [{"node": name, "address": address()} for name in names]
         members = []
         for founder in founders[:started]:
-            member = Member(scratch.name, founder["node"], founder["address"], founders)
+            member = Member(scratch.name, founder["node"], founder["address"], founders, **settings)
             self.addCleanup(lambda member=member: member.kill())
             members.append(member)
         return members

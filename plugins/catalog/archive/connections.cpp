@@ -138,6 +138,7 @@ void ArchiveConnections::begin_dial(std::unique_ptr<Dialled> dialled) {
   options.tag = sniff::kSnapshotTag;
   options.use_certificate = 1;
   options.address = to_c(std::string_view{dialled->address});
+  options.server_name = to_c(std::string_view{server_.config().server_name});
   options.timeout = static_cast<std::uint64_t>(kDialLimit.count());
   const auto* host = server_.host().get();
   const auto status = server_.host().require<sy_dial>().dial(

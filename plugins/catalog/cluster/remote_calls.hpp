@@ -23,9 +23,9 @@ public:
   using Done = std::function<void(
       sy_status status, std::string_view error, std::span<const std::byte> reply)>;
 
-  /// `outstanding` outlives this.
-  RemoteCalls(const Host& host, Outstanding& outstanding)
-      : client_{host, SY_NETRPC_CLIENT}, outstanding_{outstanding} {}
+  /// `outstanding` outlives this, and so does `server_name`, which the others show under TLS.
+  RemoteCalls(const Host& host, std::string_view server_name, Outstanding& outstanding)
+      : client_{host, SY_NETRPC_CLIENT}, server_name_{server_name}, outstanding_{outstanding} {}
 
   /// With SY_OK `done` is called once, within kLimit; else never.
   [[nodiscard]] sy_status call(
@@ -40,6 +40,7 @@ public:
     request.struct_size = sizeof request;
     request.tls = tls;
     request.address = to_c(address);
+    request.server_name = to_c(server_name_);
     request.method = to_c(method);
     request.body = to_c(body);
     request.timeout = std::chrono::nanoseconds{kLimit}.count();
@@ -63,6 +64,7 @@ private:
   }
 
   const InterfaceHandle<sy_netrpc_client> client_;
+  const std::string_view server_name_;
   Outstanding& outstanding_;
 };
 

@@ -37,12 +37,14 @@ struct Router::Forward {
 Router::Router(
     const Host& host,
     std::string datacenter,
+    std::string server_name,
     std::chrono::nanoseconds hold,
     const RaftConsensus& raft,
     const Leadership& leadership,
     Workers& workers,
     Outstanding& outstanding)
     : datacenter_{std::move(datacenter)},
+      server_name_{std::move(server_name)},
       hold_{hold},
       raft_{raft},
       leadership_{leadership},
@@ -109,6 +111,7 @@ void Router::forward(CallPointer call, Terms terms, Here here, const std::string
   request.struct_size = sizeof request;
   request.tls = SY_DIAL_OUTGOING;
   request.address = to_c(std::string_view{address});
+  request.server_name = to_c(std::string_view{server_name_});
   request.method = to_c(std::string_view{call->method()});
   const auto now = hurried ? consul::without_wait(call->body()) : std::vector<std::byte>{};
   request.body = to_c(now.empty() ? call->body() : std::span{now});

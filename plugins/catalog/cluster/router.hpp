@@ -39,6 +39,7 @@ public:
   Router(
       const Host& host,
       std::string datacenter,
+      std::string server_name,
       std::chrono::nanoseconds hold,
       const RaftConsensus& raft,
       const Leadership& leadership,
@@ -79,6 +80,7 @@ private:
   static void answered(void* context, sy_status status, sy_string error, sy_bytes reply);
 
   const std::string datacenter_;
+  const std::string server_name_; ///< that a leader shows under TLS
   const std::chrono::nanoseconds hold_;
   const RaftConsensus& raft_;
   const Leadership& leadership_;
