@@ -50,6 +50,9 @@ void TlsSession::ask_for(const std::string& server_name, std::string_view alpn) 
   if (!server_name.empty()) {
     SSL_set_tlsext_host_name(ssl_.get(), server_name.c_str());
     // Without the name every certificate of the CA would do.
+    SSL_set_hostflags(
+        ssl_.get(),
+        X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS); // as Go
     if (SSL_set1_host(ssl_.get(), server_name.c_str()) != 1) throw std::bad_alloc{};
   }
   if (!alpn.empty()) {

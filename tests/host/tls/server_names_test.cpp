@@ -114,6 +114,12 @@ TEST_F(ServerNamesTest, LetsNobodyChangeTheNameThatHasLetThemIn) {
   EXPECT_FALSE(accepts_as(nullptr));
 }
 
+TEST_F(ServerNamesTest, AreNotFoundInAPartOfALabel) {
+  plugin.issue("peer", "s*.dc1.peering.example");
+  EXPECT_EQ(names.install(owner("peering"), "server.dc1.peering.example", identity()), "");
+  EXPECT_FALSE(accepts("server.dc1.peering.example", plugin));
+}
+
 TEST_F(ServerNamesTest, LeavesTheHostItsNameUnderAWildcard) {
   names.reserve([](const std::string& name) { return name == "server.dc1.consul"; });
   EXPECT_EQ(names.install(owner("mesh"), "*.dc1.consul", identity()), "");
