@@ -562,7 +562,8 @@ ControlReply Reloads::reload(Swapped swapped, bool dry_run) {
   };
   if (!s.wanted) return refused("the server stops");
   if (s.current) return refused("another reload is under way: wait until that has ended");
-  if (const auto open = s.around.swaps.open()) return refused(*open);
+  if (const auto open = s.around.swaps.open())
+    return refused(*open + ": reload once that has ended");
   const auto begun = std::make_shared<Reload>(s, swapped, dry_run);
   s.current = begun;
   s.around.swaps.hold(true);

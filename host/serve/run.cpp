@@ -64,6 +64,17 @@ bool is_same(const std::string& one, const std::string& other) {
                 : same;
 }
 
+bool is_about(const json::object& reload, const Config& config) {
+  const auto asked = text(reload, "file");
+  return asked.empty() || is_same(asked, config.file);
+}
+
+/// Whether SIGHUP would do what `request` asks for, and it takes that.
+bool may_come_later(const json::object& request, const Config& config) {
+  return text(request, "command") == "reload" && flag(request, "or_later") &&
+         flag(request, "keep") && !flag(request, "dry_run") && is_about(request, config);
+}
+
 spdlog::level::level_enum level_of(ReloadEnd how) {
   if (how == ReloadEnd::Done) return spdlog::level::info;
   return how == ReloadEnd::DoneBut ? spdlog::level::warn : spdlog::level::err;
@@ -101,8 +112,7 @@ ControlReply answer(
   if (command == "plugin.list")
     return json::object{{"plugins", with_records(server.status(), records)["plugins"]}};
   if (command == "reload") {
-    const auto asked = text(request, "file");
-    if (!asked.empty() && !is_same(asked, server.config().file)) {
+    if (!is_about(request, server.config())) {
       return failure(
           "this server follows " + server.config().file +
           "; \"switchyard check --config FILE\" judges another file");
@@ -155,8 +165,7 @@ public:
     auto socket = ControlServer::listen(
         *context_, control_socket(config_.host), [this](const json::object& request) {
           if (!swaps_) return ControlReply{failure("the server is starting or stopping")};
-          if (const auto why = reload_waits();
-              why && text(request, "command") == "reload" && flag(request, "or_later")) {
+          if (const auto why = reload_waits(); why && may_come_later(request, config_)) {
             hang_up();
             return ControlReply{json::object{{"postponed", *why}}};
           }

@@ -636,8 +636,7 @@ std::optional<std::string> Swaps::open() const {
   const auto& [plugin, swap] = *state_->current.begin();
   const auto window = swap->phase() == SwapPhase::Window;
   return "plugin " + plugin->name() + ' ' +
-         (window ? "is in its rollback window" : "is being swapped") +
-         ": reload once that has ended";
+         (window ? "is in its rollback window" : "is being swapped");
 }
 
 void Swaps::hold(bool held) noexcept {
