@@ -204,8 +204,11 @@ void Served::wait_for_accepted(std::uint64_t count, std::chrono::milliseconds li
   for (const auto deadline = Clock::now() + limit; Clock::now() < deadline; pause()) {
     const auto status =
         ask(directory_ + "/data/control.sock", {{"command", "status"}}, kReadyLimit);
-    if (!status || !status->contains("connections")) return; // it has gone, which is seen elsewhere
-    if (status->at("connections").at("accepted").to_number<std::uint64_t>() >= count) return;
+    if (!status || !status->contains("listeners")) return; // it has gone, which is seen elsewhere
+    std::uint64_t accepted = 0;
+    for (const auto& listener : status->at("listeners").as_array())
+      accepted += listener.at("accepted").to_number<std::uint64_t>();
+    if (accepted >= count) return;
   }
 }
 
