@@ -137,6 +137,10 @@ void Node::drain(std::function<void()> then) {
   turn([this](Core& core, Time, Effects&) {
     draining_ = true;
     core.abandon_restore();
+    for (const auto& [request, receipt] : receipts_) { // or it would be read to its end, in vain
+      if (receipt->call && request != restored_ && request != installing_)
+        receipt->cancelled = true;
+    }
   });
   std::unique_lock lock{mutex_};
   auto* restore = calls_.find_restore();

@@ -32,6 +32,7 @@ struct Silent final : Node::Network {
 /// Another server that agrees to everything, and is asked to lead.
 struct Agreeable final : Node::Network {
   void send(std::vector<Outgoing> requests) override {
+    if (silent) return;
     std::vector<Outcoming> answers;
     for (const auto& request : requests)
       answers.push_back({request.id, answer_to(request.message), {}, false});
@@ -61,6 +62,7 @@ struct Agreeable final : Node::Network {
 
   Node* node = nullptr;
   std::atomic<bool> asked = false; ///< to lead
+  std::atomic<bool> silent = false;
 };
 
 /// Who sends a snapshot, one byte string for each.
@@ -296,8 +298,9 @@ TEST_F(RaftTrouble, TakesCallsAgainWhenItGoesOnAfterAStateHasCome) {
 TEST_F(RaftTrouble, DrainsWithoutAStateThatNobodyElseWouldGet) {
   lead_with_one();
   std::unique_lock busy{one.busy};
+  one.applies = false;
   auto restored = begin_call(Call::Restore{file_of("another book"), 0});
-  host.on_loop(0, [] {}); // the core has the call now
+  EXPECT_TRUE(comes([&] { return one.applies.load(); }));
   std::promise<void> drained;
   node->drain([&] { drained.set_value(); });
   busy.unlock();
@@ -305,6 +308,28 @@ TEST_F(RaftTrouble, DrainsWithoutAStateThatNobodyElseWouldGet) {
   EXPECT_EQ(restored.get().status, SY_RAFT_TRANSFERRING);
   EXPECT_EQ(begin_call(Call::Restore{file_of("a third book"), 0}).get().status, SY_AGAIN);
   EXPECT_EQ(apply("b"), "2");
+}
+
+TEST_F(RaftTrouble, HandsNothingOverWhileAStateIsOnItsWay) {
+  node = std::make_unique<Node>(Host{host.get()}, metrics, settings(), agreeable);
+  agreeable.node = node.get();
+  node->begin(founders(2));
+  node->bind(one.machine());
+  ASSERT_TRUE(adds_nonvoter("s3"));
+  EXPECT_EQ(apply("a"), "1");
+  agreeable.silent = true;
+  auto restored = begin_call(Call::Restore{file_of("another book"), 100});
+  ASSERT_TRUE(comes([&] { return one.restored().second > 100; }));
+
+  const auto drained = std::make_shared<std::atomic<bool>>(false);
+  node->drain([drained] { *drained = true; });
+  EXPECT_NE(begin_call(Call::Transfer{"nobody"}).get().status, SY_RAFT_TRANSFERRING);
+  EXPECT_FALSE(*drained);
+  EXPECT_TRUE(comes([&] { // until its lease has run out
+    host.advance(kSecond);
+    return drained->load();
+  }));
+  EXPECT_NE(restored.get().status, SY_OK);
 }
 
 /// A follower to which a leader has sent "a book", which its state machine is about to restore.
