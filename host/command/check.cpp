@@ -2,6 +2,7 @@
 #include "report.hpp"
 
 #include <host/config/parse.hpp>
+#include <host/config/rules.hpp>
 #include <host/tls/contexts.hpp>
 
 #include <boost/json/array.hpp>
@@ -16,6 +17,8 @@ ExitCode check(const Target& target) {
   auto wrong = refusals(config->file, plugins.problems);
   // Of what does not keep a server from starting.
   boost::json::array warnings(plugins.warnings.begin(), plugins.warnings.end());
+  for (const auto& doubt : doubts(*config))
+    warnings.emplace_back(doubt);
   if (config->tls) {
     const auto tls = TlsContexts::load(&*config->tls, {});
     if (!tls) {

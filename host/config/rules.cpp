@@ -133,4 +133,18 @@ void check_rules(const Config& config, std::vector<Problem>& problems) {
   check_plugins(config.plugins, problems);
 }
 
+std::vector<std::string> doubts(const Config& config) {
+  std::vector<std::string> sentences;
+  if (!config.tls || config.tls->verify_incoming) return sentences;
+  for (const auto& listener : config.listeners) {
+    const auto address = parse_address(listener.address);
+    if (!listener.protocol.empty() || listener.insecure || !address || address->loopback) continue;
+    sentences.push_back(
+        "listener " + listener.name +
+        " can be reached from other machines and takes anybody, also in clear text: "
+        "say verify_incoming = true in [tls], or insecure = true");
+  }
+  return sentences;
+}
+
 } // namespace switchyard::host

@@ -1,3 +1,4 @@
+#include <host/config/rules.hpp>
 #include <host/isolate/stand_in.hpp>
 #include <host/listen/endpoint.hpp>
 #include <host/serve/give_to_plugin.hpp>
@@ -140,6 +141,8 @@ std::vector<std::string> Server::start() {
         cap,
         config_.limits.connections);
   }
+  for (const auto& doubt : doubts(config_))
+    log_.component("listen")->warn("{}", doubt);
   auto problems = inherited_.without_listener(config_);
   if (!problems.empty()) return problems;
   auto prepared = prepare(config_, {}); // the names of ALPN come with the plugins

@@ -66,7 +66,9 @@ class Listeners(unittest.TestCase):
         self.check("0.0.0.0:0", expected=0, insecure=True)
 
     def test_or_has_tls(self):
-        self.check("0.0.0.0:0", expected=0, tls=material("check"))
+        tls = material("check")
+        self.assertIn("takes anybody, also in clear text", self.check("0.0.0.0:0", expected=0, tls=tls))
+        self.assertNotIn("but", self.check("0.0.0.0:0", expected=0, tls=tls | {"verify_incoming": True}).split(": fine")[1])
 
     def test_every_loopback_address_is_served(self):
         listeners = [
