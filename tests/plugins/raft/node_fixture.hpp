@@ -78,7 +78,10 @@ public:
           book(self).beside = index;
           sy_bytes bytes{};
           if (source->read(source, &bytes) != SY_OK) return sy_status{SY_CLOSED};
-          book(self).taken.assign(static_cast<const char*>(bytes.data), bytes.size);
+          {
+            const std::lock_guard lock{book(self).mutex};
+            book(self).taken.assign(static_cast<const char*>(bytes.data), bytes.size);
+          }
           book(self).applies = true;
           const std::lock_guard idle{book(self).busy};
           if (book(self).taken == "no book") return fill(error, SY_INVALID, "this is no book");
