@@ -81,7 +81,7 @@ void Node::begin(Open open) {
   wake_home();
 }
 
-/// It is no fault of a moment: a server that moves is first started at its new address.
+/// Not a refusal: a server that moves is first started at its new address.
 void Node::warn_of_address() const {
   const auto& own = settings_.core;
   const auto* known = core_->configurations().latest().find(own.id);

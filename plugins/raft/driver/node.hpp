@@ -352,7 +352,7 @@ private:
   std::vector<std::shared_ptr<const Machine>> displaced_; ///< are to be told
   bool machine_placed_ = false;
   std::string machine_error_;
-  std::optional<Time> machine_seen_; ///< last, by give_way()
+  std::optional<Time> machine_seen_; ///< when it last had one
   Time gives_way_after_{};           ///< when it cannot apply and leads again
   std::string inherited_error_;      ///< of the state machine that is about to be bound
   std::uint64_t apply_to_ = 0;
