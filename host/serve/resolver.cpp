@@ -26,18 +26,12 @@ constexpr std::chrono::seconds kIdleMax{10}; // of a thread
 
 /// What the loop and the threads share.
 struct Resolver::Pool {
-  struct Question {
-    std::uint64_t lookup;
-    std::string host;
-    std::string port;
-  };
-
   const LookUp look_up;
   const Loop::Executor executor;
   std::mutex mutex;
   std::condition_variable changed;
   Resolver* resolver; ///< null: it has gone, and perhaps its loop
-  std::deque<Question> waiting;
+  std::deque<Name> waiting;
   std::size_t threads = 0;
   std::size_t idle = 0;
 
@@ -49,16 +43,15 @@ struct Resolver::Pool {
       changed.wait_for(lock, kIdleMax, [&] { return !waiting.empty() || resolver == nullptr; });
       --idle;
       if (waiting.empty() || resolver == nullptr) break;
-      const auto question = std::move(waiting.front());
+      auto name = std::move(waiting.front());
       waiting.pop_front();
       lock.unlock();
-      auto found = look_up(question.host, question.port);
+      auto found = look_up(name.first, name.second);
       lock.lock();
       if (resolver == nullptr) break;
-      net::post(
-          executor, [to = resolver, at = question.lookup, found = std::move(found)]() mutable {
-            to->finish(at, std::move(found));
-          });
+      net::post(executor, [to = resolver, name = std::move(name), found = std::move(found)] {
+        to->finish(name, found);
+      });
     }
     --threads;
   }
@@ -74,8 +67,17 @@ Resolver::~Resolver() {
 }
 
 std::uint64_t Resolver::start(std::string host, std::string port, std::function<void(Found)> done) {
+  Name name{std::move(host), std::move(port)};
+  const auto asked = asked_.find(name);
+  if (asked == asked_.end() ? !ask(name) : asked->second.size() >= kWaitingMax) return 0;
+  asked_[name].insert(++last_);
+  lookups_.emplace(last_, Lookup{std::move(name), std::move(done)});
+  return last_;
+}
+
+bool Resolver::ask(const Name& name) {
   const std::lock_guard lock{pool_->mutex};
-  if (pool_->waiting.size() >= kWaitingMax) return 0;
+  if (pool_->waiting.size() >= kWaitingMax) return false;
   if (pool_->waiting.size() >= pool_->idle && pool_->threads < kThreadsMax) {
     try {
       std::thread{[pool = pool_] {
@@ -84,24 +86,29 @@ std::uint64_t Resolver::start(std::string host, std::string port, std::function<
       }}.detach();
       ++pool_->threads;
     } catch (const std::system_error&) {
-      if (pool_->threads == 0) return 0;
+      if (pool_->threads == 0) return false;
     }
   }
-  pool_->waiting.push_back({++last_, std::move(host), std::move(port)});
-  lookups_.emplace(last_, std::move(done));
+  pool_->waiting.push_back(name);
   pool_->changed.notify_one();
-  return last_;
+  return true;
 }
 
 void Resolver::abandon(std::uint64_t lookup) {
-  if (lookups_.erase(lookup) == 0) return;
+  const auto abandoned = lookups_.extract(lookup);
+  if (!abandoned) return;
+  const auto asked = asked_.find(abandoned.mapped().name);
+  if (asked == asked_.end() || asked->second.erase(lookup) == 0 || !asked->second.empty()) return;
   const std::lock_guard lock{pool_->mutex};
-  std::erase_if(pool_->waiting, [&](const auto& waiting) { return waiting.lookup == lookup; });
+  if (std::erase(pool_->waiting, asked->first) != 0) asked_.erase(asked); // else a thread has it
 }
 
-void Resolver::finish(std::uint64_t lookup, Found found) {
-  const auto asked = lookups_.extract(lookup);
-  if (asked) asked.mapped()(std::move(found));
+// A `done` may start lookups, which ask anew, and abandon those that are still to be told.
+void Resolver::finish(const Name& name, const Found& found) {
+  const auto asked = asked_.extract(name);
+  for (const auto number : asked.mapped()) {
+    if (const auto lookup = lookups_.extract(number)) lookup.mapped().done(found);
+  }
 }
 
 Resolver::Found Resolver::ask_system(const std::string& host, const std::string& port) {

@@ -8,16 +8,19 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
-#include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace switchyard::host {
 
 /// Finds the addresses of names for one loop, on whose thread it is used. getaddrinfo(3) blocks for
 /// as long as resolv.conf(5) says and cannot be interrupted: it runs on a few threads, which are
-/// made when there is work and end when there has been none for a while.
+/// made when there is work and end when there has been none for a while. Lookups of one name share
+/// the question that is open: a name that hangs keeps one thread, however often it is dialled.
 class Resolver {
 public:
   /// In the order to try them, or why there are none.
@@ -27,7 +30,7 @@ public:
   using LookUp = std::function<Found(const std::string& host, const std::string& port)>;
 
   static constexpr std::size_t kThreadsMax = 4;
-  static constexpr std::size_t kWaitingMax = 64; ///< behind those that are looked up
+  static constexpr std::size_t kWaitingMax = 64; ///< names, for a thread; lookups, for one name
 
   /// `loop` outlives it.
   explicit Resolver(Loop& loop, LookUp look_up = ask_system);
@@ -42,7 +45,8 @@ public:
   [[nodiscard]] std::uint64_t
   start(std::string host, std::string port, std::function<void(Found)> done);
 
-  /// Forgets a lookup: its `done` is not called any more. One that waits leaves the queue.
+  /// Forgets a lookup: its `done` is not called any more. A name that nobody else
+  /// waits for leaves the queue.
   void abandon(std::uint64_t lookup);
 
   /// getaddrinfo(3). `port` is a number.
@@ -50,11 +54,20 @@ public:
 
 private:
   struct Pool;
+  using Name = std::pair<std::string, std::string>; ///< host and port
 
-  void finish(std::uint64_t lookup, Found found);
+  struct Lookup {
+    Name name;
+    std::function<void(Found)> done;
+  };
+
+  [[nodiscard]] bool ask(const Name& name);
+  void finish(const Name& name, const Found& found);
 
   std::shared_ptr<Pool> pool_; ///< also of the threads, the last of which may outlive us
-  std::unordered_map<std::uint64_t, std::function<void(Found)>> lookups_;
+  std::map<std::uint64_t, Lookup> lookups_;
+  std::map<Name, std::set<std::uint64_t>>
+      asked_; ///< of the pool, with the lookups that wait for it
   std::uint64_t last_ = 0;
 };
 

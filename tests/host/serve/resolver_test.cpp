@@ -49,8 +49,14 @@ struct Names {
     return on_loop([&] { return resolver->start(host, "80", std::move(done)); });
   }
 
+  /// The same with a port that no other lookup has: it is a question of its own.
+  std::uint64_t start_apart(std::function<void(Resolver::Found)> done, const char* host = "name") {
+    return on_loop([&] { return resolver->start(host, std::to_string(++port), std::move(done)); });
+  }
+
   Loop loop{0, std::chrono::microseconds{0}};
   std::unique_ptr<Resolver> resolver;
+  int port = 1000;
 };
 
 /// Lookups that wait until they are told to go on.
@@ -82,9 +88,50 @@ TEST(Resolver, LooksUpSeveralAtOnce) {
   }};
   std::vector<std::promise<void>> ends(Resolver::kThreadsMax);
   for (auto& end : ends)
-    names.start([&end](const auto&) { end.set_value(); });
+    names.start_apart([&end](const auto&) { end.set_value(); });
   for (auto& end : ends)
     end.get_future().wait();
+}
+
+// A peer whose name server is silent is dialled again and again, each time in vain.
+TEST(Resolver, GivesANameThatHangsOneThread) {
+  Gate gate;
+  const auto asked = std::make_shared<std::promise<void>>(); // throws at a second time
+  Names names{[asked, open = gate.open](const std::string& host, auto&) -> Resolver::Found {
+    if (host == "silent") {
+      asked->set_value();
+      open.wait();
+    }
+    return std::vector{kSomewhere};
+  }};
+  const auto first = names.start([](const auto&) { FAIL(); }, "silent");
+  asked->get_future().wait();
+  names.on_loop([&] { names.resolver->abandon(first); });
+  std::vector<std::promise<void>> ends(Resolver::kThreadsMax);
+  for (auto& end : ends)
+    names.start([&end](const auto&) { end.set_value(); }, "silent");
+
+  std::promise<void> other;
+  names.start([&](const auto&) { other.set_value(); });
+  other.get_future().wait();
+  gate.open_now.set_value();
+  for (auto& end : ends)
+    end.get_future().wait();
+}
+
+TEST(Resolver, LetsWhoIsToldAbandonTheNextAndAskAgain) {
+  Names names{[](auto&, auto&) -> Resolver::Found { return std::vector{kSomewhere}; }};
+  std::promise<void> again;
+  std::uint64_t next = 0;
+  names.on_loop([&] {
+    auto& resolver = *names.resolver;
+    static_cast<void>(resolver.start("name", "80", [&](const auto&) {
+      static_cast<void>(resolver.start("name", "80", [&](const auto&) { again.set_value(); }));
+      resolver.abandon(next);
+    }));
+    next = resolver.start("name", "80", [](const auto&) { FAIL(); });
+  });
+  again.get_future().wait();
 }
 
 TEST(Resolver, HasAPlaceForSoManyAndForWhatIsAbandoned) {
@@ -97,17 +144,17 @@ TEST(Resolver, HasAPlaceForSoManyAndForWhatIsAbandoned) {
     return std::vector{kSomewhere};
   }};
   for (std::size_t i = 0; i < Resolver::kThreadsMax; ++i)
-    EXPECT_NE(names.start([](const auto&) {}, "held"), 0U);
+    EXPECT_NE(names.start_apart([](const auto&) {}, "held"), 0U);
   all_taken->arrive_and_wait();
 
   std::uint64_t last = 0;
   for (std::size_t i = 0; i < Resolver::kWaitingMax; ++i) {
-    last = names.start([](const auto&) {});
+    last = names.start_apart([](const auto&) {});
     ASSERT_NE(last, 0U);
   }
-  EXPECT_EQ(names.start([](const auto&) {}), 0U);
+  EXPECT_EQ(names.start_apart([](const auto&) {}), 0U);
   names.on_loop([&] { names.resolver->abandon(last); });
-  EXPECT_NE(names.start([](const auto&) {}), 0U);
+  EXPECT_NE(names.start_apart([](const auto&) {}), 0U);
   gate.open_now.set_value();
 }
 
@@ -134,7 +181,7 @@ TEST(Resolver, DropsWhatIsFoundTooLate) {
   // They need every thread, so that the slow one has handed over its answer before them.
   std::vector<std::promise<void>> ends(Resolver::kThreadsMax);
   for (auto& end : ends)
-    names.start([&end](const auto&) { end.set_value(); });
+    names.start_apart([&end](const auto&) { end.set_value(); });
   for (auto& end : ends)
     end.get_future().wait();
   EXPECT_FALSE(names.on_loop([&] { return told; }));
