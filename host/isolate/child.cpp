@@ -165,7 +165,7 @@ private:
   }
 
   sy_status init(sy_error& error) {
-    const auto& [name, path, staged, generation, verified, trial] = request_.plugin;
+    const auto& [name, path, staged, sha256, generation, verified, trial] = request_.plugin;
     // Only what the plugin dials needs them, and a trial dials nobody. The files may have moved
     // since the configuration was read.
     const auto* tls = config_->tls && !trial ? &*config_->tls : nullptr;
@@ -185,7 +185,7 @@ private:
     if (!library) return fail(&error, SY_INVALID, library.error().text);
     library_ = *std::move(library);
     const auto range = library_.code();
-    code_.emplace(range.data(), range.size(), name, generation, "");
+    code_.emplace(range.data(), range.size(), name, generation, sha256);
     api_ = &library_.descriptor();
     if (const auto judged = check_descriptor({}, path, *api_, verified); !judged)
       return fail(&error, SY_INVALID, judged.error().text);
@@ -249,7 +249,7 @@ private:
       write_log(
           SY_LOG_WARN,
           "generation " + std::to_string(request_.plugin.generation) + ' ' + forgotten);
-    if (const auto open = instance_services_.connections.load(); open != 0) {
+    if (const auto open = instance_services_.connections_forgotten(); open != 0) {
       write_log(
           SY_LOG_WARN, "closes connections that the plugin has left open: " + std::to_string(open));
       instance_services_.close_connections();

@@ -108,6 +108,7 @@ std::string to_text(const IsolatedRequest& request) {
       {"name", plugin.name},
       {"path", plugin.path},
       {"staged", plugin.staged},
+      {"sha256", plugin.sha256},
       {"generation", plugin.generation},
       {"trial", plugin.trial},
       {"manifest", verified.manifest_text},
@@ -134,6 +135,7 @@ std::optional<IsolatedRequest> parse_isolated_request(std::string_view text) {
   fields.read("name", plugin.name);
   fields.read("path", plugin.path);
   fields.read("staged", plugin.staged);
+  fields.read("sha256", plugin.sha256);
   fields.read("generation", plugin.generation, std::numeric_limits<std::uint32_t>::max());
   fields.read("trial", plugin.trial);
   fields.read("manifest", plugin.verified.manifest_text);

@@ -24,10 +24,6 @@ namespace {
 
 using enum RefusalCode;
 
-/// The host hears this much later at most that a connection has ended which it handed out as a
-/// descriptor.
-constexpr std::chrono::milliseconds kHearsayMargin{50};
-
 /// What code that stays in memory may reach until the process ends.
 struct Remains {
   std::unique_ptr<InstanceServices> services;
@@ -119,7 +115,7 @@ struct Instance::State {
   }
 
   [[nodiscard]] StagedPlugin staged() const {
-    return {config.name, path, file->path(), generation, *verified};
+    return {config.name, path, file->path(), file->sha256(), generation, *verified};
   }
 
   void log(sy_log_level level, std::string_view line) const {
@@ -163,7 +159,7 @@ struct Instance::State {
       BOOST_ASSERT(around.isolate);
       code.emplace(around.isolate(staged()));
     } else {
-      auto loaded = PluginCode::load(call, staged(), file->sha256());
+      auto loaded = PluginCode::load(call, staged());
       if (!loaded) return loaded.error();
       code.emplace(*std::move(loaded));
     }
@@ -233,9 +229,8 @@ struct Instance::State {
 
   /// Those that it has forgotten; whether there were any.
   bool close_connections() {
-    if (services->connections_ended(std::chrono::steady_clock::now() + kHearsayMargin))
-      return false;
-    const auto open = services->connections.load();
+    const auto open = services->connections_forgotten();
+    if (open == 0) return false;
     services->close_connections();
     force(
         "left " + std::to_string(open) +

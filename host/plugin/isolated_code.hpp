@@ -19,6 +19,7 @@ struct StagedPlugin {
   std::string name;   ///< in plugins.toml
   std::string path;   ///< of the source, for sentences
   std::string staged; ///< of the copy that is loaded
+  std::string sha256; ///< of that, in hex
   std::uint32_t generation = 0;
   VerifiedPlugin verified;
   bool trial = false; ///< its own process ends before it could serve anybody

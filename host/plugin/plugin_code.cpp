@@ -3,8 +3,7 @@
 
 namespace switchyard::host {
 
-OrRefusal<PluginCode>
-PluginCode::load(const ControlCaller& call, const StagedPlugin& plugin, std::string_view sha256) {
+OrRefusal<PluginCode> PluginCode::load(const ControlCaller& call, const StagedPlugin& plugin) {
   const auto library = std::make_shared<OrRefusal<Library>>(Library{});
   const auto loaded = call("dlopen()", [library, plugin](sy_error*) -> sy_status {
     *library = Library::open(plugin.name, plugin.path, plugin.staged, plugin.verified.platform);
@@ -15,7 +14,7 @@ PluginCode::load(const ControlCaller& call, const StagedPlugin& plugin, std::str
   const auto mapped = (*library)->code();
   return PluginCode{
       *std::move(*library),
-      LoadedCode{mapped.data(), mapped.size(), plugin.name, plugin.generation, sha256}};
+      LoadedCode{mapped.data(), mapped.size(), plugin.name, plugin.generation, plugin.sha256}};
 }
 
 const sy_plugin& PluginCode::api() const {

@@ -23,7 +23,7 @@ public:
   /// Maps the copy of `plugin` into this process and runs its constructors. `sha256` of the copy
   /// names it in a crash.
   [[nodiscard]] static OrRefusal<PluginCode>
-  load(const ControlCaller& call, const StagedPlugin& plugin, std::string_view sha256);
+  load(const ControlCaller& call, const StagedPlugin& plugin);
 
   /// Never null.
   explicit PluginCode(std::unique_ptr<IsolatedCode> isolated) : isolated_{std::move(isolated)} {}

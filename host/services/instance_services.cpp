@@ -9,6 +9,10 @@
 namespace switchyard::host {
 namespace {
 
+/// The host hears this much later at most that a connection has ended which it handed out as a
+/// descriptor.
+constexpr std::chrono::milliseconds kHearsayMargin{50};
+
 void write_log(const sy_host* host, sy_log_level level, sy_string line) noexcept {
   const auto& services = InstanceServices::of(host);
   if (!services.shared.log.enabled(level)) return;
@@ -94,9 +98,11 @@ void InstanceServices::cancel_dials() noexcept {
   if (dials != 0 && loops.cancel_dials != nullptr) loops.cancel_dials(*this);
 }
 
-bool InstanceServices::connections_ended(std::chrono::steady_clock::time_point deadline) {
+std::uint64_t InstanceServices::connections_forgotten() {
+  const auto deadline = std::chrono::steady_clock::now() + kHearsayMargin;
   std::unique_lock lock{shared.ends.mutex};
-  return shared.ends.wait_until(lock, deadline, [&] { return connections == 0; });
+  shared.ends.wait_until(lock, deadline, [&] { return connections == 0; });
+  return connections;
 }
 
 bool InstanceServices::loops_left(std::chrono::steady_clock::time_point deadline) {

@@ -70,8 +70,9 @@ struct InstanceServices {
   /// Waits for the end of every dial, at most until `deadline`.
   [[nodiscard]] bool dials_ended(std::chrono::steady_clock::time_point deadline);
 
-  /// Waits for the end of every connection, at most until `deadline`.
-  [[nodiscard]] bool connections_ended(std::chrono::steady_clock::time_point deadline);
+  /// How many connections it has left open, once it has stopped. Waits a moment for those that it
+  /// had as descriptors: of their end the host hears later.
+  [[nodiscard]] std::uint64_t connections_forgotten();
 
   /// Its stop() has returned: → Stopped. A clause about timers that it has forgotten, for which it
   /// waits for a turn of the loops, at most until `deadline`; empty when there is none.

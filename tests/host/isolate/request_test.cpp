@@ -19,6 +19,7 @@ IsolatedRequest request() {
       .name = "a",
       .path = "/p/a.so",
       .staged = "/d/a-1.so",
+      .sha256 = "0123abcd",
       .generation = 3,
       .verified = {*parse_manifest(kManifest), std::string{kManifest}, {"libssl.so.3"}}};
   made.settings = R"({"x":1})";
