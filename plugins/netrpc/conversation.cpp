@@ -27,6 +27,14 @@ constexpr std::string_view kElsewhere = "No cluster leader: session shutdown";
 // What is dropped for a peer that takes too little; less says that something was done.
 constexpr std::size_t kSmallAnswer = 4096;
 
+/// Gives the memory of what is before `begin` back once that is the greater part. Only the rest is
+/// counted against the limits of a connection, and a peer can keep one byte of it for ever.
+void shed(std::vector<std::byte>& bytes, std::size_t& begin) {
+  if (begin <= bytes.size() / 2) return;
+  const auto rest = std::span{bytes}.subspan(std::exchange(begin, 0));
+  bytes = std::vector<std::byte>{rest.begin(), rest.end()};
+}
+
 } // namespace
 
 Conversation::Incoming::Incoming(Conversation& conversation)
@@ -238,6 +246,7 @@ void Conversation::send_whole(std::vector<std::byte> bytes) {
   outgoing_->bytes = std::move(bytes);
   outgoing_->begin = written;
   owner_.hold(0, static_cast<std::ptrdiff_t>(outgoing_->bytes.size() - written));
+  shed(outgoing_->bytes, outgoing_->begin);
 }
 
 void Conversation::begin_outgoing() {
@@ -253,7 +262,7 @@ void Conversation::write_on() {
   owner_.hold(0, -static_cast<std::ptrdiff_t>(count));
   if (out.begin < out.bytes.size()) {
     if (count > 0) loop_.deadlines.arm_after(out.overdue, loop_.config.write_timeout);
-    return;
+    return shed(out.bytes, out.begin);
   }
   release_outgoing();
   go_on();
@@ -273,12 +282,7 @@ void Conversation::drop_served(std::size_t count) {
   in.begin += count;
   owner_.consumed(stream_, count - granted);
   owner_.hold(-static_cast<std::ptrdiff_t>(count), 0);
-  if (in.begin == in.bytes.size()) {
-    release_incoming();
-  } else if (in.begin > in.bytes.size() / 2) {
-    in.bytes.erase(in.bytes.begin(), in.bytes.begin() + static_cast<std::ptrdiff_t>(in.begin));
-    in.begin = 0;
-  }
+  in.begin == in.bytes.size() ? release_incoming() : shed(in.bytes, in.begin);
 }
 
 /// What is stored is a part of a request: lets the peer send the rest, for a time. What is stored

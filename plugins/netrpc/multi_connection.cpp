@@ -245,6 +245,8 @@ void MultiConnection::begin_conversation(Stream& stream) {
       std::make_unique<Conversation>(loop(), *this, stream.id, Audience::Authenticated);
   if (draining_)
     stream.conversation->drain(left_ ? Conversation::Reuse::No : Conversation::Reuse::Possible);
+  if (left_ && !farewell_.armed()) // or one that stays silent would last for all of the drain
+    loop().deadlines.arm_after(farewell_, Conversation::kLate);
   ++conversations_;
   ++loop().count.streams;
 }

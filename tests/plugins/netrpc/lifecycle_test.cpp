@@ -203,6 +203,27 @@ TEST_F(NetrpcLifecycle, EndsAStreamWhosePeerDoesNotAnswerItsFarewell) {
   drained.wait();
 }
 
+TEST_F(NetrpcLifecycle, EndsASilentStreamThatIsOpenedAfterItsFarewell) {
+  Endpoint endpoint;
+  offer("KVS.Get", endpoint);
+  YamuxPeer multi{open(kMulti)};
+  const auto working = multi.open(request(1, "KVS.Get"));
+  const auto held = endpoint.take();
+  auto drained = drain();
+  settle();
+  advance(2 * kSecond);
+  const auto silent = multi.open(); // it has not read of the end
+  settle();
+  reply(held, "\x80");
+  settle();
+  advance(kSecond);
+  EXPECT_EQ(multi.receive_all(working), response(1, "KVS.Get"));
+  EXPECT_EQ(multi.receive_all(silent), "");
+  EXPECT_TRUE(multi.was_finished(silent));
+  multi.socket().close();
+  drained.wait();
+}
+
 TEST_F(NetrpcLifecycle, WaitsForAPeersGoodbyeForAWhile) {
   const auto client = open(kSingle);
   auto drained = drain();

@@ -4,10 +4,27 @@
 
 #include <tests/proto/yamux/frames.hpp>
 
+#include <malloc.h>
+
 namespace switchyard::netrpc::test {
 namespace {
 
 using testing::Each;
+
+/// Bytes that the process has allocated; always 0 under a sanitizer.
+std::ptrdiff_t allocated() {
+  const auto heap = ::mallinfo2();
+  return static_cast<std::ptrdiff_t>(heap.uordblks + heap.hblkhd);
+}
+
+/// A msgpack string of `size` bytes in all.
+std::string filler(std::uint32_t size) {
+  std::string object(size, 'x');
+  object[0] = '\xdb';
+  for (unsigned at = 1; at <= 4; ++at)
+    object[at] = static_cast<char>((size - 5) >> (32 - 8 * at));
+  return object;
+}
 
 class NetrpcLimits : public Netrpc {
 protected:
@@ -195,6 +212,38 @@ TEST_F(NetrpcLimits, ResetsAStreamWhosePeerOpensNoWindow) {
   advance(kSecond);
   EXPECT_EQ(client.receive_all(stream), "");
   EXPECT_TRUE(client.was_reset(stream));
+}
+
+TEST_F(NetrpcLimits, KeepsNoRequestThatIsServedForAByteBehindIt) {
+  constexpr std::uint32_t kSize = 200'000;
+  YamuxPeer client{open(kMulti)};
+  const auto asked =
+      request(1, "Status.Ping", "\x81\xa1k" + filler(kSize)) + request(2, "Status.Ping")[0];
+  const auto before = allocated();
+  for (int streams = 0; streams < 100; ++streams) {
+    const auto stream = client.open(asked.substr(0, 100));
+    client.send(stream, asked.substr(100));
+    EXPECT_EQ(client.receive(stream, 40), response(1, "Status.Ping"));
+  }
+  settle();
+  EXPECT_LT(allocated() - before, 20 * kSize);
+}
+
+TEST_F(NetrpcLimits, KeepsNoAnswerThatIsTakenForItsLastBytes) {
+  Endpoint endpoint;
+  offer("KVS.List", endpoint);
+  YamuxPeer client{open(kMulti)};
+  client.miserly = true;
+  const auto answer = filler(yamux::kWindow); // with its header a little more than the window
+  const auto before = allocated();
+  for (int streams = 0; streams < 100; ++streams) {
+    const auto stream = client.open(request(1, "KVS.List"));
+    reply(endpoint.take(), answer);
+    EXPECT_EQ(client.receive(stream, yamux::kWindow).size(), yamux::kWindow);
+    client.forget(stream);
+  }
+  settle();
+  EXPECT_LT(allocated() - before, 20 * yamux::kWindow);
 }
 
 TEST_F(NetrpcLimits, OutlivesTenThousandStreamsOpenedAndReset) {

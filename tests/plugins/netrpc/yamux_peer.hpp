@@ -45,6 +45,9 @@ public:
     read_until([] { return false; });
   }
 
+  /// Frees what is kept of `stream` here; it stays open.
+  void forget(std::uint32_t stream) { streams_.erase(stream); }
+
   [[nodiscard]] bool was_reset(std::uint32_t stream) { return streams_[stream].reset; }
 
   [[nodiscard]] bool was_finished(std::uint32_t stream) { return streams_[stream].finished; }
