@@ -4,11 +4,13 @@
 With CONSUL_BINARY, a real Consul 1.8.7, that reads them too.
 """
 
+import concurrent.futures
 import gzip
 import hashlib
 import io
 import json
 import pathlib
+import signal
 import socket
 import subprocess
 import sys
@@ -18,10 +20,10 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "dialogues"))
 
-from catalog_nodes import LIMIT, Clustered  # first: it says where the others are
+from catalog_nodes import LIMIT, Clustered, Member  # first: it says where the others are
 from backups import RESTORE, ask, split
 import consul
-from raft_nodes import until
+from raft_nodes import address, until
 from server import ROOT, command
 from speaker import Speaker, decode, pack
 
@@ -153,6 +155,28 @@ class Archives(Clustered):
             command("plugin", "swap", "catalog", "--socket", member.server.socket)
             self.assertEqual(silent.recv(1), b"")
         self.assertEqual(held(member), {"a/key": VALUE})
+
+    def test_no_swap_cuts_a_restore_that_raft_has(self):
+        (leader,) = self.cluster(1)
+        until(lambda: put(leader.at, "a/key", VALUE), "a leader")
+        _, archive = ask(leader.at)
+        leader.server.file.write_text(leader.server.file.read_text().replace('"1s"', '"60s"'))
+        command("reload", "--socket", leader.server.socket)  # so that it leads on while the other one stands still
+        until(lambda: put(leader.at, "another", b"1"), "it leads again")
+        follower = Member(self.enterContext(tempfile.TemporaryDirectory()), "s2", address(), False)
+        self.addCleanup(follower.kill)
+        command("cluster", "add", follower.name, follower.at, "--socket", leader.server.socket)
+        swap = "plugin", "swap", "catalog", "--socket", leader.server.socket
+        with concurrent.futures.ThreadPoolExecutor() as beside:
+            follower.server.child.send_signal(signal.SIGSTOP)
+            try:
+                restore = beside.submit(ask, leader.at, body=archive, Op=RESTORE)
+                until(lambda: leader.server.metrics()["switchyard_raft_snapshots_received_total"], "raft has the state")
+                self.assertIn("a backup is being restored", command(*swap, expected=1))
+            finally:
+                follower.server.child.send_signal(signal.SIGCONT)
+            self.assertEqual(restore.result()[0]["Error"], b"")
+        command(*swap)
 
     def test_what_is_refused(self):
         (member,) = self.cluster(1)

@@ -38,9 +38,22 @@ void ArchiveConnections::open() {
   workers_.start(server_.host(), "catalog-archive", kThreads);
   const std::lock_guard lock{mutex_};
   open_ = true;
+  closed_ = false;
 }
 
 void ArchiveConnections::close() {
+  {
+    const std::lock_guard lock{mutex_};
+    if (restoring_ != 0) {
+      throw Failure{
+          SY_BUSY, "a backup is being restored: try again once a majority of the servers has it"};
+    }
+    closed_ = true;
+  }
+  end_work();
+}
+
+void ArchiveConnections::end_work() {
   {
     const std::lock_guard lock{mutex_};
     open_ = false;
@@ -50,7 +63,7 @@ void ArchiveConnections::close() {
 }
 
 void ArchiveConnections::stop() {
-  close();
+  end_work();
   if (!outstanding_.wait(kRaftLimit)) {
     throw Failure{SY_TIMED_OUT, "raft has not answered about an archive"};
   }
@@ -107,7 +120,9 @@ std::future<sy_status> ArchiveConnections::verify() {
 
 std::future<std::string> ArchiveConnections::restore(const StateFile& file, std::uint64_t index) {
   const auto told = std::make_shared<std::promise<std::string>>();
-  const auto done = [told, token = outstanding_.begin()](const RaftOutcome& outcome) {
+  if (!begin_restore()) throw Failure{SY_CANCELLED, "this server is going away"};
+  const auto done = [this, told, token = outstanding_.begin()](const RaftOutcome& outcome) {
+    restore_ended();
     const auto why = outcome.error.empty() ? "raft takes no state now" : outcome.error;
     told->set_value(outcome.status == SY_OK ? "" : std::string{why});
   };
@@ -120,6 +135,17 @@ std::future<std::string> ArchiveConnections::restore(const StateFile& file, std:
   const auto status = begin_raft_call(server_.host(), done, begin);
   if (status != SY_OK) done({status, 0, {}, {}});
   return told->get_future();
+}
+
+bool ArchiveConnections::begin_restore() {
+  const std::lock_guard lock{mutex_};
+  if (!closed_) ++restoring_;
+  return !closed_;
+}
+
+void ArchiveConnections::restore_ended() {
+  const std::lock_guard lock{mutex_};
+  --restoring_;
 }
 
 std::shared_ptr<Line> ArchiveConnections::dial(const std::string& address) {

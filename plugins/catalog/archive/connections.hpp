@@ -28,10 +28,12 @@ public:
   /// Takes connections from now on. Throws Failure. [control]
   void open();
 
-  /// Takes no more, and ends those there are. [control]
+  /// Takes no more, and ends those there are. Throws Failure, and goes on, while raft has a restore
+  /// from here: that cannot be called back, and may take minutes. [control]
   void close();
 
-  /// The same for good. Throws Failure when raft does not answer what it was given. [control]
+  /// The same for good, whatever raft has. Throws Failure when raft does not answer what it was
+  /// given. [control]
   void stop();
 
   /// Takes no more; `done` is called once the last has ended. [control]
@@ -60,6 +62,9 @@ public:
 private:
   struct Dialled;
 
+  void end_work();
+  [[nodiscard]] bool begin_restore();
+  void restore_ended();
   void begin_dial(std::unique_ptr<Dialled> dialled);
   static void dialled(void* context, sy_status status, sy_connection* raw, const sy_error* error);
 
@@ -70,6 +75,8 @@ private:
   Outstanding outstanding_; ///< what raft has still to say
   std::mutex mutex_;
   bool open_ = false;
+  bool closed_ = false;       ///< unlike one that leaves, it lets no dialogue come to its end
+  std::size_t restoring_ = 0; ///< with raft
   std::set<std::shared_ptr<Line>> lines_;
   std::function<void()> left_;
 };
