@@ -135,6 +135,7 @@ void Server::open() {
       lock_delays_,
       raft_,
       [this](const sy_raft_leadership& leadership) { led(leadership); });
+  lock_delays_.take_from(config_.data_dir, LockDelays::Clock::now());
   leadership_.set_open(true);
   {
     const std::lock_guard lock{mutex_};
@@ -199,7 +200,11 @@ void Server::close() {
   // A command that another version has taken over is answered once that has applied it.
   const bool answered = outstanding_.wait(kAnswersLimit);
   router_.cancel_all(); // what raft has not taken is held
+  const bool open = machine() != nullptr;
   let_go();
+  // What has been applied is not applied again by the next start, which would have brought them.
+  if (open && !lock_delays_.keep_in(config_.data_dir, LockDelays::Clock::now()))
+    host_.log(SY_LOG_WARN, "lock delays are lost: cannot write to " + config_.data_dir);
   if (answered) return;
   throw Failure{SY_TIMED_OUT, "raft has not answered commands that it was given before"};
 }

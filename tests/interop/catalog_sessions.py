@@ -54,7 +54,7 @@ class Sessions(Clustered):
         self.assertEqual(self.holder().lower(), session)
         self.assertEqual(len(self.ask("Session.List", OPTIONS | HERE)["Sessions"]), 1)
 
-    def test_a_lock_delay_outlives_a_swap(self):
+    def test_a_lock_delay_outlives_a_swap_and_a_restart(self):
         first = self.session(LockDelay=60 * SECOND)
         self.assertTrue(self.lock(first))
         self.ask("Session.Apply", HERE | {"Op": "destroy", "Session": {"ID": first}})
@@ -62,6 +62,11 @@ class Sessions(Clustered):
         self.assertFalse(self.lock(second))
         command("plugin", "swap", "catalog", "--socket", self.member.server.socket)
         until(self.leads, "the next version")
+        self.assertFalse(self.lock(second))
+        self.speaker.close()
+        self.member.server.stop()
+        self.member.start()
+        until(self.leads, "a leader again")
         self.assertFalse(self.lock(second))
         self.assertTrue(self.lock(second, "another"))
 

@@ -2,6 +2,10 @@
 #include <proto/msgpack/reader.hpp>
 #include <proto/msgpack/writer.hpp>
 
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+
 namespace switchyard::catalog {
 namespace {
 
@@ -9,6 +13,10 @@ constexpr std::size_t kSavedMax = 100'000;
 
 // No session asks for a longer one. Source: Consul 1.8.7.
 constexpr std::chrono::seconds kDelayMax{60};
+
+std::filesystem::path file_in(const std::string& directory) {
+  return std::filesystem::path{directory} / "lock-delays";
+}
 
 } // namespace
 
@@ -37,6 +45,25 @@ void LockDelays::load(std::span<const std::byte> saved, Clock::time_point now) {
     if (reader.progress() != msgpack::Progress::Good) return;
     if (delay > delay.zero() && delay <= kDelayMax) ends_[std::string{key}] = now + delay;
   }
+}
+
+// Not synced: what matters after a loss of power is over before the machine is back.
+bool LockDelays::keep_in(const std::string& directory, Clock::time_point now) const {
+  const auto saved = save(now);
+  if (saved.size() == 1) return true; // an empty map
+  std::ofstream out{file_in(directory), std::ios::binary};
+  out.write(reinterpret_cast<const char*>(saved.data()), std::ssize(saved));
+  out.close();
+  return out.good();
+}
+
+void LockDelays::take_from(const std::string& directory, Clock::time_point now) {
+  std::ifstream in{file_in(directory), std::ios::binary};
+  if (!in) return;
+  const std::string saved{std::istreambuf_iterator<char>{in}, {}};
+  load(std::as_bytes(std::span{saved}), now);
+  std::error_code stays; // and delays the same keys once more
+  std::filesystem::remove(file_in(directory), stays);
 }
 
 } // namespace switchyard::catalog

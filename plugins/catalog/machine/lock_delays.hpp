@@ -13,8 +13,8 @@
 namespace switchyard::catalog {
 
 /// Keys that nobody may lock for a while, as the session that had them was ended: each server keeps
-/// its own, in memory only, and the leader asks. The next version of the plugin is given them. Any
-/// thread.
+/// its own, and the leader asks. The next version of the plugin is given them, and so is the next
+/// start. Any thread.
 class LockDelays {
 public:
   using Clock = std::chrono::steady_clock;
@@ -39,6 +39,12 @@ public:
 
   /// Adds what save() has written; what cannot be read is left out.
   void load(std::span<const std::byte> saved, Clock::time_point now);
+
+  /// save() for the next start, in `directory`. False when it cannot be written.
+  [[nodiscard]] bool keep_in(const std::string& directory, Clock::time_point now) const;
+
+  /// load() of that, if it is there; it is removed. The time in between does not count.
+  void take_from(const std::string& directory, Clock::time_point now);
 
 private:
   static constexpr std::size_t kSweptMin = 64;
