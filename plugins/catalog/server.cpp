@@ -48,7 +48,8 @@ bool elsewhere(sy_status status) {
 // A session that could not be ended is tried again so late.
 constexpr std::chrono::nanoseconds kAgain = std::chrono::seconds{1};
 
-// How often the leader looks for sessions without a timer.
+// How often the leader looks for sessions without a timer; soon at first, when most are found.
+constexpr std::chrono::seconds kSessionsSoon{1};
 constexpr std::chrono::minutes kSessionsInterval{1};
 
 // What every server of Consul is in the catalog.
@@ -258,7 +259,7 @@ void Server::begin_to_lead() {
       const auto state = machine->snapshot();
       for (const auto& session : sessions::list(*state))
         session_timers_.restart(session.id, session.ttl);
-      if (!looks_after_sessions_.exchange(true)) look_after_sessions();
+      if (!looks_after_sessions_.exchange(true)) look_after_sessions(kSessionsSoon);
       record_datacenter(*state);
       configure_autopilot(*state);
       observers_.lead(true);
@@ -271,8 +272,8 @@ void Server::begin_to_lead() {
 
 /// A session has no timer yet when its creation was answered to another version of the plugin, or
 /// to nobody, as it took too long.
-void Server::look_after_sessions() {
-  workers_.at(Workers::Clock::now() + kSessionsInterval, [this] {
+void Server::look_after_sessions(std::chrono::seconds after) {
+  workers_.at(Workers::Clock::now() + after, [this, after] {
     const auto machine = this->machine();
     if (!machine || closing_ || !leadership_.leader().here) {
       looks_after_sessions_ = false;
@@ -280,7 +281,7 @@ void Server::look_after_sessions() {
     }
     for (const auto& session : sessions::list(*machine->snapshot()))
       session_timers_.begin(session.id, session.ttl);
-    look_after_sessions();
+    look_after_sessions(std::min<std::chrono::seconds>(2 * after, kSessionsInterval));
   });
 }
 

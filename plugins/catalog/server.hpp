@@ -114,7 +114,7 @@ private:
   void look_for_successor(Workers::Clock::time_point until);
   void led(const sy_raft_leadership& leadership);
   void begin_to_lead();
-  void look_after_sessions();
+  void look_after_sessions(std::chrono::seconds after);
   void configure_autopilot(const Snapshot& state);
   void record_datacenter(const Snapshot& state);
   void register_peer(const consul::ServerHealth& peer);
