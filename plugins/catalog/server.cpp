@@ -24,8 +24,8 @@ namespace {
 // How long raft may take to answer what it was given before.
 constexpr std::chrono::seconds kAnswersLimit{5};
 
-// How long those who wait for something new are answered while nobody serves: the others fail, and
-// swap.pause is not used up by them.
+// How long those who wait for something new are answered while nobody serves: the next version
+// answers the others, and swap.pause is not used up by them.
 constexpr std::chrono::milliseconds kAnsweredInHandOver{300};
 
 // How often calls that wait for another version, or for a leader to catch up, are looked after.
@@ -119,7 +119,7 @@ Server::Server(const Host& host, Config config)
             const auto machine = this->machine();
             return machine ? machine->snapshot() : nullptr;
           },
-          [this](CallPointer call) { held_calls_.take(std::move(call)); },
+          [this](CallPointer call, bool blocks) { held_calls_.take(std::move(call), blocks); },
           watches_,
           workers_},
       observers_{host, watches_, workers_, [this]() -> std::optional<std::uint64_t> {

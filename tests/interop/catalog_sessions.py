@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
 """Who holds a lock goes on holding it: while its server is started again, and while the plugin is replaced. Without a leader, calls say so."""
 
+import concurrent.futures
+import contextlib
 import pathlib
 import sys
+import threading
 import unittest
 
 from catalog_nodes import Clustered  # first: it says where the others are
@@ -69,6 +72,27 @@ class Sessions(Clustered):
         until(self.leads, "a leader again")
         self.assertFalse(self.lock(second))
         self.assertTrue(self.lock(second, "another"))
+
+    def test_no_blocking_query_fails_in_a_swap(self):
+        """Each watcher is answered as the swap begins, and so asks again while nobody has the state."""
+        over = threading.Event()
+
+        def watch():
+            errors = set()
+            with contextlib.closing(Speaker(self.member.server.address)) as speaker:
+                while not over.is_set():
+                    asked = OPTIONS | HERE | {"Key": "a", "MinQueryIndex": 1 << 40, "MaxQueryTime": SECOND // 100}
+                    errors.add(speaker.call("KVS.Get", pack(asked))[0])
+            return errors
+
+        with concurrent.futures.ThreadPoolExecutor(8) as beside:
+            watchers = [beside.submit(watch) for _ in range(8)]
+            try:
+                for _ in range(5):
+                    command("plugin", "swap", "catalog", "--socket", self.member.server.socket)
+            finally:
+                over.set()
+        self.assertEqual([watcher.result() for watcher in watchers], [{""}] * 8)
 
 
 class Unled(Clustered):

@@ -1,4 +1,5 @@
 #include <plugins/catalog/cluster/held_calls.hpp>
+#include <proto/consul/query.hpp>
 
 #include <utility>
 
@@ -23,12 +24,18 @@ void HeldCalls::hold() {
 
 void HeldCalls::pass_on() {
   std::vector<CallPointer> calls;
+  std::vector<CallPointer> queries;
   {
     const std::lock_guard lock{mutex_};
     calls.swap(calls_);
+    queries.swap(queries_);
   }
   for (const auto& call : calls)
-    pass(call);
+    pass(call, call->body());
+  for (const auto& query : queries) {
+    const auto now = consul::without_wait(query->body());
+    if (!now.empty()) pass(query, now);
+  }
 }
 
 void HeldCalls::end() {
@@ -39,19 +46,21 @@ void HeldCalls::end() {
   pass_on();
 }
 
-void HeldCalls::take(CallPointer call) {
+void HeldCalls::take(CallPointer call, bool blocks) {
   const std::lock_guard lock{mutex_};
-  if (waits_ && calls_.size() < kCallsMax) calls_.push_back(std::move(call));
+  if (!waits_) return;
+  if (blocks) return queries_.push_back(std::move(call));
+  if (calls_.size() < kCallsMax) calls_.push_back(std::move(call));
 }
 
-void HeldCalls::pass(const CallPointer& call) {
+void HeldCalls::pass(const CallPointer& call, std::span<const std::byte> body) {
   const auto endpoints = endpoints_.lease();
   if (!endpoints) return;
   auto passed = std::make_unique<Passed>(Passed{call, outstanding_.begin()});
   const auto status = endpoints->invoke(
       endpoints.provider(),
       to_c(std::string_view{call->method()}),
-      to_c(call->body()),
+      to_c(body),
       &HeldCalls::answered,
       passed.get());
   if (status == SY_OK) static_cast<void>(passed.release());

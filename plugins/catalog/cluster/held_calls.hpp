@@ -7,6 +7,7 @@
 #include <plugins/catalog/query/call.hpp>
 
 #include <mutex>
+#include <span>
 #include <vector>
 
 namespace switchyard::catalog {
@@ -29,13 +30,15 @@ public:
   /// Calls wait no more.
   void end();
 
-  /// Takes a call that finds no state here. It fails, unless calls wait.
-  void take(CallPointer call);
+  /// Takes a call that finds no state here. It fails, unless calls wait. A query that `blocks` is
+  /// made anew as one that does not, for nothing could end it early; it takes no place from others,
+  /// as it would have waited here anyway.
+  void take(CallPointer call, bool blocks = false);
 
 private:
   struct Passed;
 
-  void pass(const CallPointer& call);
+  void pass(const CallPointer& call, std::span<const std::byte> body);
   static void answered(void* context, sy_status status, sy_string error, sy_bytes reply);
 
   Outstanding& outstanding_;
@@ -43,6 +46,7 @@ private:
   std::mutex mutex_;
   bool waits_ = false;
   std::vector<CallPointer> calls_;
+  std::vector<CallPointer> queries_;
 };
 
 } // namespace switchyard::catalog

@@ -212,10 +212,8 @@ private:
   here_for(Terms terms, std::shared_ptr<const Request> request, Reading<Request, Reply> reading) {
     return [this, terms = std::move(terms), request = std::move(request), reading](
                CallPointer call) {
-      if (!server_.machine()) { // who waits for something new fails, and asks again
-        if (request->min_query_index == 0) server_.held_calls().take(std::move(call));
-        return;
-      }
+      if (!server_.machine())
+        return server_.held_calls().take(std::move(call), request->min_query_index != 0);
       auto then = [this, request, reading](CallPointer verified) {
         const auto first =
             reading.size == Size::Small ? Queries::First::Here : Queries::First::Worker;

@@ -119,9 +119,9 @@ void Queries::run(const QueryPointer& query, bool last) {
   finish(*query);
 }
 
-/// There is no state: the next version answers, unless it waits, for nothing could end that early.
+/// The next version answers, if there is one.
 void Queries::leave(Query& query) {
-  if (query.above == 0) hold_(query.call);
+  hold_(query.call, query.above != 0);
   finish(query);
 }
 
@@ -163,7 +163,7 @@ void Queries::cancel_all(Workers::Clock::time_point until) {
     if (Workers::Clock::now() < until) {
       run(query, true);
     } else if (const std::lock_guard lock{query->mutex}; !query->done) {
-      finish(*query);
+      leave(*query);
     }
   }
 }

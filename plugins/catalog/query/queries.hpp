@@ -22,8 +22,8 @@ public:
   /// The state as it is now; null while it is not open.
   using State = std::function<std::shared_ptr<const Snapshot>()>;
 
-  /// Takes a call that finds no state.
-  using Hold = std::function<void(CallPointer)>;
+  /// Takes a call that finds no state, or no time; `blocks`: it would wait for something new.
+  using Hold = std::function<void(CallPointer, bool blocks)>;
 
   /// Makes the answer at one state: says what it was made of in `interest`, returns its index, and
   /// appends it to `out` if that is above `above`. Throws Refusal.
@@ -45,7 +45,7 @@ public:
   /// The caller has gone or the server drains: answers with what is there.
   void cancel(const sy_netrpc_call* call);
 
-  /// As cancel, of every one; those that are left at `until` end unanswered.
+  /// As cancel, of every one; those that are left at `until` go to Hold.
   void cancel_all(Workers::Clock::time_point until);
 
 private:
