@@ -142,6 +142,11 @@ void Client::drain() {
   if (quiet) shared_->owner.client_is_quiet();
 }
 
+void Client::cancel_endless() {
+  for (const auto& channel : shared_->all())
+    channel->cancel_endless();
+}
+
 void Client::abort() {
   drain();
   for (const auto& channel : shared_->all())

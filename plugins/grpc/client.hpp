@@ -50,6 +50,9 @@ public:
   /// Opens no channel and begins no call from now on; each channel goes after its last call.
   void drain();
 
+  /// Cancels the streams that have no deadline, which would last for all of a drain.
+  void cancel_endless();
+
   /// Cancels all calls; drains too.
   void abort();
 

@@ -44,6 +44,11 @@ public:
 
   [[nodiscard]] std::chrono::nanoseconds due() const noexcept { return due_; }
 
+  /// Whether it is a stream without a deadline: one that may never end by itself.
+  [[nodiscard]] bool endless() const noexcept {
+    return kind_ != SY_GRPC_UNARY && due_ == std::chrono::nanoseconds::max();
+  }
+
   /// True when its maker does not want it any more; meant for a call that waits.
   [[nodiscard]] bool cancelled();
 

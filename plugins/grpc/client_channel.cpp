@@ -125,6 +125,16 @@ void ClientChannel::drain() {
   look_after_waiting();
 }
 
+void ClientChannel::cancel_endless() {
+  {
+    const std::lock_guard lock{mutex_};
+    for (const auto& [call, connection] : calls_) {
+      if (call->endless()) call->give_up();
+    }
+  }
+  look_after_waiting();
+}
+
 void ClientChannel::close() {
   {
     const std::lock_guard lock{mutex_};

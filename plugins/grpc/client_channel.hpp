@@ -64,6 +64,9 @@ public:
   /// Lets the calls end, and begins no other.
   void drain();
 
+  /// Cancels the streams that have no deadline.
+  void cancel_endless();
+
   /// Cancels all calls, and begins no other.
   void close();
 

@@ -86,10 +86,21 @@ Instance::Instance(Host host, std::string_view config)
       services_{host_.require<sy_journal>()},
       standard_services_{services_, config_.reflection},
       held_{config_.message_memory != 0 ? config_.message_memory : default_message_memory()},
+      inflation_{
+          2 * std::uint64_t{std::max(
+                  config_.internal.max_receive_bytes, config_.external.max_receive_bytes)}},
       environment_{
-          host_, loops_api_, services_, peers_, metrics_, live_calls_, service_threads_, config_},
+          host_,
+          loops_api_,
+          services_,
+          peers_,
+          metrics_,
+          live_calls_,
+          service_threads_,
+          inflation_,
+          config_},
       client_{host_, loops_api_, *this},
-      unary_alarm_{*this, &Instance::ask_unary_calls},
+      halfway_alarm_{*this, &Instance::hurry},
       direct_alarm_{*this, &Instance::look_after_direct},
       to_abort_{loops_api_.count},
       busy_{loops_api_.count + 2} {
@@ -179,7 +190,7 @@ void Instance::drain(std::chrono::nanoseconds deadline, DrainDone done) {
   const auto now = loops_api_.now(host_.get());
   const auto end = nanoseconds(deadline);
   // A unary call ends by itself, unless it waits for something to happen: then it is told in time.
-  unary_alarm_.due = now + (end - std::min(now, end)) / 2;
+  halfway_alarm_.due = now + (end - std::min(now, end)) / 2;
   bool ended = false;
   {
     const std::lock_guard lock{mutex_};
@@ -268,8 +279,9 @@ void Instance::wait_for_service_threads() const {
   }
 }
 
-void Instance::ask_unary_calls() {
+void Instance::hurry() {
   live_calls_.ask(true);
+  client_.cancel_endless();
 }
 
 void Instance::look_after_direct() {
@@ -320,13 +332,13 @@ void Instance::passed(void* self) {
 
 void Instance::start_alarms(void* self) {
   auto& instance = *static_cast<Instance*>(self);
-  instance.unary_alarm_.start();
+  instance.halfway_alarm_.start();
   instance.look_after_direct();
 }
 
 void Instance::stop_alarms(void* self) {
   auto& instance = *static_cast<Instance*>(self);
-  instance.unary_alarm_.stop();
+  instance.halfway_alarm_.stop();
   instance.direct_alarm_.stop();
 }
 

@@ -104,7 +104,7 @@ private:
   void begin_shutdown();
   void wait_for_aborts();
   void wait_for_service_threads() const;
-  void ask_unary_calls();
+  void hurry();
   void look_after_direct();
   void end_direct();
   void one_has_ended();
@@ -136,7 +136,7 @@ private:
   std::unique_ptr<Server> servers_[2][2]; ///< [external][direct]
   Descriptors handed_over_;
   std::atomic<std::size_t> to_drain_ = 0; ///< loops whose clients have not been told
-  Alarm unary_alarm_;
+  Alarm halfway_alarm_;
   Alarm direct_alarm_;
   std::atomic<bool> direct_ended_ = false;
   bool draining_ = false;      ///< [control]

@@ -410,6 +410,24 @@ TEST_F(Outgoing, DrainsWhenTheLastCallHasEnded) {
   drained.wait();
 }
 
+// A peering's stream, say: or each swap would last for all of its drain, and end by force.
+TEST_F(Outgoing, CancelsAStreamWithoutADeadlineHalfwayThroughADrain) {
+  Answer unary;
+  Stream endless;
+  ASSERT_EQ(ask(unary), SY_OK);
+  start(endless, "/test.Service/Bidi", SY_GRPC_BIDIRECTIONAL, {});
+  auto [ours, theirs] = peer::socket_pair();
+  dial.connected(dial.take(), ours.release());
+  EXPECT_EQ(theirs.receive(24).size(), 24u);
+  const auto drained = drain();
+  settle();
+  advance(15 * kSecond);
+  EXPECT_EQ(endless.wait().status.code, SY_GRPC_CANCELLED);
+  theirs.close();
+  EXPECT_EQ(unary.wait().status.code, SY_GRPC_UNAVAILABLE); // not cancelled
+  drained.wait();
+}
+
 TEST_F(Outgoing, LeavesNothingWhenItStops) {
   Answer waiting;
   Stream running;
