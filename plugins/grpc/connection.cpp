@@ -20,6 +20,10 @@ constexpr std::chrono::seconds kLeavingTime{2};
 // After the last byte for a client, until it has closed; so that what it reads is not destroyed.
 constexpr std::chrono::seconds kGoodbyeTime{2};
 
+// What the kernel has taken may be on its way for long, some MiB of it. A client is waited for
+// that reads a byte in so much time (32 KiB/s).
+constexpr std::chrono::nanoseconds kSlowestByte{30'500};
+
 } // namespace
 
 Connection::Connection(
@@ -151,6 +155,7 @@ void Connection::walk(Flow& flow, std::span<const std::byte> bytes) {
   hold(walker_.unanswered());
   const auto passed = bytes.first(passage.pass);
   const auto held = bytes.subspan(passage.pass);
+  if (&flow == &outward_) note_sent(passed.size());
   if (!passage.error) {
     std::ranges::copy(held, flow.held.begin());
     flow.held_size = static_cast<std::uint8_t>(held.size());
@@ -170,6 +175,12 @@ void Connection::walk(Flow& flow, std::span<const std::byte> bytes) {
     put(flow, {&slice, 1});
   }
   if (passage.error && !end_) cut(*passage.error);
+}
+
+void Connection::note_sent(std::size_t bytes) {
+  const auto now = loop_.now();
+  const auto taken = std::max(taken_by_, now) + static_cast<std::int64_t>(bytes) * kSlowestByte;
+  taken_by_ = std::min<std::chrono::nanoseconds>(taken, now + loop_.config.write_timeout);
 }
 
 void Connection::hold(std::size_t bytes) {
@@ -324,7 +335,10 @@ void Connection::say_goodbye() {
   said_goodbye_ = true;
   auto* const wire = outward_.to;
   if (inward_.ended || wire->api->shutdown_write(wire) != SY_OK) return end();
-  start_timer(end_timer_, &Connection::ran_out, kGoodbyeTime);
+  const bool orderly = finish_ == SY_CLOSE_DRAINED || finish_ == SY_CLOSE_FINISHED;
+  const auto reading = orderly ? taken_by_ - loop_.now() : std::chrono::nanoseconds{0};
+  start_timer(
+      end_timer_, &Connection::ran_out, std::max<std::chrono::nanoseconds>(kGoodbyeTime, reading));
 }
 
 void Connection::watch_leaving() {

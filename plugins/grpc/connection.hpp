@@ -97,6 +97,7 @@ private:
   void cut(http2::Error error);
   void finish(sy_close_reason reason);
   void say_goodbye();
+  void note_sent(std::size_t bytes);
   void watch_windows();
   void watch_leaving();
   /// Instead of the one before, if there is one.
@@ -121,8 +122,9 @@ private:
   bool leave_wanted_ = false; ///< the client is to be told once a frame may stand
   bool said_goodbye_ = false;
   bool server_left_first_ = false;
-  std::size_t held_ = 0;             ///< as the loop knows it
-  std::chrono::nanoseconds heard_{}; ///< when the client last sent something
+  std::size_t held_ = 0;                ///< as the loop knows it
+  std::chrono::nanoseconds heard_{};    ///< when the client last sent something
+  std::chrono::nanoseconds taken_by_{}; ///< when a slow one has read what it was sent
   bool inner_deaf_ = false; ///< gRPC has closed its end, perhaps with something to be read first
   bool end_ = false;
 };

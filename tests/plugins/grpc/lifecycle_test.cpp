@@ -140,6 +140,28 @@ TEST_F(GrpcLifecycle, EndsClientsThatDoNotLeave) {
   drained.wait();
 }
 
+// What it sends meanwhile, a window say, would be answered with a reset that destroys the rest.
+TEST_F(GrpcLifecycle, WaitsForAClientThatMayStillBeReadingItsAnswer) {
+  Http2Peer client{open()};
+  client.send(FrameType::Settings, 0, 0, std::string{"\0\x04\x7f\xff\xff\xff", 6});
+  client.send(FrameType::WindowUpdate, 0, 0, std::string{"\x7f\xff\0\0", 4});
+  client.call(1, kUnary);
+  finish(service.take().call, SY_GRPC_OK, std::string(640U << 10, 'x')); // 20 s of a slow line
+  while (!client.find(FrameType::Headers).value().header.has(http2::Flag::EndStream)) {
+  }
+  auto drained = drain();
+  ASSERT_TRUE(client.find(FrameType::GoAway));
+  settle();
+  advance(2 * kSecond);
+  ASSERT_TRUE(client.find(FrameType::GoAway));
+  EXPECT_EQ(client.next(), std::nullopt);
+  settle();
+  advance(17 * kSecond);
+  EXPECT_EQ(host.metric("connections"), 1);
+  advance(2 * kSecond);
+  drained.wait();
+}
+
 TEST_F(GrpcLifecycle, AnswersWhatIsInProgressAndWhatWasOnItsWay) {
   Http2Peer client{open()};
   client.call(1, kUnary);
