@@ -10,6 +10,7 @@
 #include <boost/assert.hpp>
 #include <grpc/support/alloc.h>
 #include <grpc/support/time.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
@@ -209,8 +210,16 @@ void Call::cut_if_stuck() noexcept {
   const bool stuck = (waits || sends || (facts & kFinished) != 0) && (facts & kTakes) == 0;
   looks_ = stuck ? looks_ + 1 : 0;
   if (looks_ < kLooksMax) return;
+  if (looks_ > kLooksMax) return end_connection();
   grpc_call_cancel_with_status(
       incoming_.call(), GRPC_STATUS_UNAVAILABLE, "the client takes, or sends, nothing", nullptr);
+}
+
+/// No cancel ends a send that gRPC has begun to write to a socket that takes nothing.
+void Call::end_connection() const noexcept {
+  auto* const uri = grpc_call_get_peer(incoming_.call());
+  if (const auto descriptor = descriptor_in(uri)) ::shutdown(*descriptor, SHUT_RDWR);
+  gpr_free(uri);
 }
 
 /// Begins an operation of which only one may run, and holds the end of the call.

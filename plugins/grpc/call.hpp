@@ -118,6 +118,9 @@ private:
 
   void begin(sy_bytes message);
   void read();
+  [[nodiscard]] std::size_t receive_limit() const noexcept;
+  [[nodiscard]] bool inflate_within(Message& message, std::size_t limit);
+  void end_connection() const noexcept;
   void run(std::span<const grpc_op> operations, Completion& completion);
   void fail(grpc_status_code code, const char* text);
   void refuse(grpc_status_code code, const std::string& why);

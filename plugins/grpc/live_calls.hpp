@@ -23,7 +23,7 @@ public:
   virtual void ask() noexcept = 0;
 
   /// Ends it if it was asked to end, or wants to, and its client has taken no message whole since
-  /// this was called three times. One thread at a time.
+  /// this was called three times; a fourth ends its connection. One thread at a time.
   virtual void cut_if_stuck() noexcept = 0;
 
   [[nodiscard]] virtual bool is_unary() const noexcept = 0;

@@ -14,6 +14,16 @@ bool is_peering_name(std::string_view server_name) {
   return folded.starts_with("server.") && folded.find(".peering.") != folded.npos;
 }
 
+std::optional<int> descriptor_in(std::string_view uri) noexcept {
+  constexpr std::string_view kScheme = "fd:";
+  if (!uri.starts_with(kScheme)) return std::nullopt;
+  int descriptor = 0;
+  const auto* const end = uri.data() + uri.size();
+  const auto [rest, error] = std::from_chars(uri.data() + kScheme.size(), end, descriptor);
+  if (error != std::errc{} || rest != end || descriptor < 0) return std::nullopt;
+  return descriptor;
+}
+
 std::uint64_t Peers::add(int descriptor, const sy_connection_info& info) {
   auto peer = std::make_shared<const Peer>(Peer{
       .remote = info.remote,
@@ -37,15 +47,11 @@ void Peers::forget(int descriptor, std::uint64_t added) {
 }
 
 std::shared_ptr<const Peer> Peers::find(std::string_view uri) const {
-  constexpr std::string_view kScheme = "fd:";
-  if (!uri.starts_with(kScheme)) return std::make_shared<const Peer>();
-  int descriptor = 0;
-  const auto* const end = uri.data() + uri.size();
-  const auto [rest, error] = std::from_chars(uri.data() + kScheme.size(), end, descriptor);
-  if (error != std::errc{} || rest != end || descriptor < 0) return std::make_shared<const Peer>();
-  auto& shard = this->shard(descriptor);
+  const auto descriptor = descriptor_in(uri);
+  if (!descriptor) return std::make_shared<const Peer>();
+  auto& shard = this->shard(*descriptor);
   const std::lock_guard lock{shard.mutex};
-  const auto found = shard.peers.find(descriptor);
+  const auto found = shard.peers.find(*descriptor);
   return found == shard.peers.end() ? std::make_shared<const Peer>() : found->second.peer;
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -25,6 +26,9 @@ struct Peer {
 /// "server.<dc>.peering.<trust domain>", in any case. Source: Consul.
 [[nodiscard]] bool is_peering_name(std::string_view server_name);
 
+/// gRPC's descriptor of a connection, from what it calls the peer: "fd:NUMBER".
+[[nodiscard]] std::optional<int> descriptor_in(std::string_view uri) noexcept;
+
 /// Leads from what gRPC knows of a connection, the number of its descriptor, to who is behind it.
 /// gRPC closes a descriptor after the last call of its connection has gone, so the number means
 /// what it meant for as long as somebody asks for a call's peer. Any thread.
@@ -37,7 +41,7 @@ public:
   /// Does nothing when the number has been given to another one.
   void forget(int descriptor, std::uint64_t added);
 
-  /// `uri` is as gRPC says it: "fd:NUMBER". What is empty is not known: the connection has ended.
+  /// `uri` is as gRPC says it. What is empty is not known: the connection has ended.
   [[nodiscard]] std::shared_ptr<const Peer> find(std::string_view uri) const;
 
 private:

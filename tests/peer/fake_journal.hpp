@@ -36,6 +36,11 @@ public:
   /// Unbinds. Calls that run or wait still hold the registrant.
   void remove(std::string_view key);
 
+  /// What `key` is known by to its provider.
+  [[nodiscard]] sy_registration* find(const std::string& key) const {
+    return registrations_.at(key).get();
+  }
+
   /// Calls that hold a registrant.
   [[nodiscard]] int held() const noexcept { return held_; }
 

@@ -122,6 +122,20 @@ TEST_F(GrpcConnections, HoldsBackWhatAnotherClientDoesNotTake) {
   finish(call, SY_GRPC_OK);
 }
 
+// Or the service's plugin could never be unloaded.
+TEST_F(GrpcConnections, LetsAServiceLeaveWhoseAnswersAClientDoesNotTake) {
+  Http2Peer slow{open()};
+  slow.send(FrameType::Settings, 0, 0, std::string{"\0\x04\x7f\xff\xff\xff", 6});
+  slow.send(FrameType::WindowUpdate, 0, 0, std::string{"\x7f\xff\0\0", 4});
+  slow.call(1, "/test.Service/Unary");
+  finish(service.take().call, SY_GRPC_OK, std::string(4U << 20, 'x'));
+  EXPECT_TRUE(slow.find(FrameType::Data));
+  for (int looks = 0; looks < 4; ++looks)
+    services().registrar.end_soon(instance, journal.find("test.Service"), 1);
+  while (host.metric("calls") != 0)
+    settle();
+}
+
 TEST_F(GrpcConnections, PassesOnWhateverTheSplit) {
   auto socket = open();
   std::string bytes{http2::kPreface};
