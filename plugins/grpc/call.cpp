@@ -172,7 +172,8 @@ void Call::read() {
 void Call::let_go() {
   if (--holds_ > 0) return;
   environment_.live.remove(*this);
-  environment_.metrics.call_ended(end_.code != GRPC_STATUS_OK); // before anybody hears of the end
+  const bool failed = end_.code != GRPC_STATUS_OK || (facts_ & kCancelled) != 0;
+  environment_.metrics.call_ended(failed); // before anybody hears of the end
   if ((facts_ & kBegun) != 0) method_.ended(this);
   auto& pending = pending_;
   delete this;
