@@ -4,6 +4,7 @@
 #include <plugins/grpc/call.hpp>
 #include <plugins/grpc/config.hpp>
 #include <plugins/grpc/inflate.hpp>
+#include <plugins/grpc/inflation_budget.hpp>
 #include <plugins/grpc/metadata.hpp>
 #include <plugins/grpc/service_threads.hpp>
 
@@ -22,6 +23,10 @@ namespace {
 
 /// gRPC's names of what it sends of a status besides code and message.
 constexpr std::string_view kStatusDetails = "grpc-status-details-bin";
+
+// A request to a service that is built in holds a name or two. Anybody may send one, and health
+// and reflection keep it, or say it again.
+constexpr std::size_t kOwnRequestMax = 4096;
 
 grpc_slice slice_of(std::string_view text) {
   return grpc_slice_from_copied_buffer(text.data(), text.size());
@@ -333,26 +338,46 @@ void Call::has_read(bool) {
     ++holds_;
     return run({}, read_end_);
   }
-  const auto& config = environment_.config;
-  const auto limit = (external_ ? config.external : config.internal).max_receive_bytes;
+  const auto limit = receive_limit();
   if (const auto size = grpc_byte_buffer_length(message.get()); size > limit) {
     return refuse(
         GRPC_STATUS_RESOURCE_EXHAUSTED,
         "a message of " + std::to_string(size) + " bytes is larger than the limit of " +
             std::to_string(limit));
   }
-  if (is_compressed(*message)) {
-    auto inflated = inflate(*message, limit);
-    if (!inflated)
-      return refuse(inflated.error(), "a compressed message is damaged, or larger than the limit");
-    message = *std::move(inflated);
-  }
+  if (is_compressed(*message) && !inflate_within(message, limit)) return;
   if (!receives_stream()) return begin(Contents{message}.bytes());
   auto* const received = received_;
   auto* const context = received_context_;
   const auto over = (facts_.fetch_and(~kReceiving) & kOver) != 0;
   if (over) return received(context, SY_CANCELLED, {});
   received(context, SY_OK, Contents{message}.bytes());
+}
+
+std::size_t Call::receive_limit() const noexcept {
+  const auto& config = environment_.config;
+  const std::size_t limit = (external_ ? config.external : config.internal).max_receive_bytes;
+  return registration() == nullptr ? std::min(limit, kOwnRequestMax) : limit;
+}
+
+/// False when it has been refused.
+bool Call::inflate_within(Message& message, std::size_t limit) {
+  const auto size = grpc_byte_buffer_length(message.get());
+  const std::chrono::nanoseconds now{environment_.loops.now(environment_.host.get())};
+  const auto most = std::min<std::size_t>(limit, environment_.inflation.most(size, now));
+  std::size_t made = 0;
+  auto inflated = inflate(*message, most, made);
+  environment_.inflation.spend(size, made);
+  if (inflated) {
+    message = *std::move(inflated);
+    return true;
+  }
+  refuse(
+      inflated.error(),
+      most < limit && made > most
+          ? "too much has been inflated just now: send it later, or without compression"
+          : "a compressed message is damaged, or larger than the limit");
+  return false;
 }
 
 /// The message that has come cannot be taken.

@@ -5,6 +5,7 @@
 namespace switchyard::grpc {
 
 struct Config;
+class InflationBudget;
 class LiveCalls;
 class Metrics;
 class Peers;
@@ -20,6 +21,7 @@ struct CallEnvironment {
   const Metrics& metrics;
   LiveCalls& live;
   ServiceThreads& threads;
+  InflationBudget& inflation;
   const Config& config;
 };
 

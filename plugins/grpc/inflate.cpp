@@ -43,7 +43,7 @@ private:
 } // namespace
 
 boost::system::result<Message, grpc_status_code>
-inflate(const grpc_byte_buffer& message, std::size_t most) {
+inflate(const grpc_byte_buffer& message, std::size_t most, std::size_t& made) {
   z_stream stream{};
   if (inflateInit2(&stream, kEitherHeader) != Z_OK) return GRPC_STATUS_RESOURCE_EXHAUSTED;
   const std::unique_ptr<z_stream, decltype(&inflateEnd)> ends{&stream, &inflateEnd};
@@ -64,6 +64,7 @@ inflate(const grpc_byte_buffer& message, std::size_t most) {
       stream.avail_out = static_cast<uInt>(room.size());
     }
     status = ::inflate(&stream, Z_NO_FLUSH); // Z_BUF_ERROR: cut short
+    made = stream.total_out;
   }
   if (status != Z_STREAM_END || stream.avail_in != 0) return GRPC_STATUS_INTERNAL;
   if (stream.total_out > most) return GRPC_STATUS_RESOURCE_EXHAUSTED;

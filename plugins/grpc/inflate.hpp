@@ -16,8 +16,9 @@ namespace switchyard::grpc {
 }
 
 /// A message as it was before its sender compressed it (gzip, deflate). RESOURCE_EXHAUSTED: it has
-/// more than `most` bytes, of which no more are ever held; INTERNAL: it is damaged.
+/// more than `most` bytes, of which no more are ever held; INTERNAL: it is damaged. `made` is
+/// told how many bytes have come of it, either way.
 [[nodiscard]] boost::system::result<Message, grpc_status_code>
-inflate(const grpc_byte_buffer& message, std::size_t most);
+inflate(const grpc_byte_buffer& message, std::size_t most, std::size_t& made);
 
 } // namespace switchyard::grpc

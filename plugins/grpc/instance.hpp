@@ -8,6 +8,7 @@
 #include <plugins/grpc/completion_queue.hpp>
 #include <plugins/grpc/config.hpp>
 #include <plugins/grpc/descriptors.hpp>
+#include <plugins/grpc/inflation_budget.hpp>
 #include <plugins/grpc/live_calls.hpp>
 #include <plugins/grpc/loop.hpp>
 #include <plugins/grpc/metrics.hpp>
@@ -128,6 +129,7 @@ private:
   std::atomic<std::size_t> to_relieve_ = 0;  ///< loops
   LiveCalls live_calls_;
   ServiceThreads service_threads_;
+  InflationBudget inflation_;
   const CallEnvironment environment_;
   Client client_;
   std::vector<std::unique_ptr<Share>> shares_; ///< by the host's numbers of loops

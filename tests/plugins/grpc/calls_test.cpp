@@ -89,6 +89,52 @@ TEST_F(GrpcCalls, InflatesNoMoreThanTheLimit) {
   EXPECT_EQ(got.status.error_code(), StatusCode::RESOURCE_EXHAUSTED) << got.status.error_message();
 }
 
+TEST_F(GrpcCalls, InflatesOnlySoMuchInASecondOfWhatGrowsAThousandfold) {
+  const auto compressed = [&](std::string message) {
+    return std::async(std::launch::async, [this, message = std::move(message)] {
+      Client::Context context;
+      context.set_compression_algorithm(GRPC_COMPRESS_GZIP);
+      return client->call(context, kUnary, message).status;
+    });
+  };
+  const auto taken = [&](std::string message) {
+    auto status = compressed(std::move(message));
+    finish(service.take().call, SY_GRPC_OK);
+    return status.get().ok();
+  };
+  const std::string bomb(4U << 20, 'c');
+  for (int bombs = 0; bombs < 25; ++bombs) // twice the larger limit
+    ASSERT_TRUE(taken(bomb));
+  const auto refused = compressed(bomb).get();
+  EXPECT_EQ(refused.error_code(), StatusCode::RESOURCE_EXHAUSTED);
+  EXPECT_THAT(refused.error_message(), testing::HasSubstr("send it later"));
+
+  std::string ordinary;
+  for (int number = 0; number < 100'000; ++number)
+    ordinary += std::to_string(number);
+  EXPECT_TRUE(taken(ordinary));
+  advance(kSecond);
+  EXPECT_TRUE(taken(bomb));
+}
+
+TEST_F(GrpcCalls, TakesOnlyShortRequestsForWhatIsBuiltIn) {
+  const auto got = client->call("/grpc.health.v1.Health/Check", std::string(4097, 'x'));
+  EXPECT_EQ(got.status.error_code(), StatusCode::RESOURCE_EXHAUSTED);
+  EXPECT_THAT(got.status.error_message(), testing::HasSubstr("the limit of 4096"));
+}
+
+TEST_F(GrpcCalls, CountsACancelledCallAsAFailureWhateverItsServiceSays) {
+  Client::Context context;
+  const auto stream = client->open(context, "/test.Service/Bidi");
+  auto* const call = service.take().call;
+  context.TryCancel();
+  service.cancelled(1);
+  finish(call, SY_GRPC_OK);
+  while (host.metric("calls_total") == 0)
+    settle();
+  EXPECT_EQ(host.metric("failures_total"), 1);
+}
+
 TEST_F(GrpcCalls, CarriesMetadataBothWays) {
   const std::string binary{"\0\xff\n", 3};
   Client::Context context;
