@@ -69,6 +69,13 @@ void add_legal(
   }
 }
 
+std::optional<int> descriptor_of(grpc_call* call) {
+  auto* const uri = grpc_call_get_peer(call);
+  const auto descriptor = descriptor_in(uri);
+  gpr_free(uri);
+  return descriptor;
+}
+
 grpc_op operation(grpc_op_type type) noexcept {
   grpc_op made{};
   made.op = type;
@@ -133,6 +140,7 @@ Call::Call(
       pending_{pending},
       external_{external},
       incoming_{std::move(incoming)},
+      descriptor_{descriptor_of(incoming_.call())},
       method_{std::move(method)},
       reading_{&completed<&Call::has_read>, this},
       read_end_{&completed<&Call::has_read_all>, this},
@@ -223,9 +231,7 @@ void Call::cut_if_stuck() noexcept {
 
 /// No cancel ends a send that gRPC has begun to write to a socket that takes nothing.
 void Call::end_connection() const noexcept {
-  auto* const uri = grpc_call_get_peer(incoming_.call());
-  if (const auto descriptor = descriptor_in(uri)) ::shutdown(*descriptor, SHUT_RDWR);
-  gpr_free(uri);
+  if (descriptor_) ::shutdown(*descriptor_, SHUT_RDWR);
 }
 
 /// Begins an operation of which only one may run, and holds the end of the call.

@@ -130,6 +130,9 @@ TEST_F(GrpcConnections, LetsAServiceLeaveWhoseAnswersAClientDoesNotTake) {
   slow.call(1, "/test.Service/Unary");
   finish(service.take().call, SY_GRPC_OK, std::string(4U << 20, 'x'));
   EXPECT_TRUE(slow.find(FrameType::Data));
+  while (host.timers == 0) // for the write that its socket does not take
+    settle();
+  EXPECT_TRUE(Client{open()}.call("/switchyard.status.v1.Status/Ping", "").status.ok());
   for (int looks = 0; looks < 4; ++looks)
     services().registrar.end_soon(instance, journal.find("test.Service"), 1);
   while (host.metric("calls") != 0)
