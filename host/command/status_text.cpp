@@ -147,6 +147,10 @@ std::string status_text(const json::object& status) {
   for (const auto& stuck : list(status, "stuck_loops")) {
     if (stuck.is_object()) text += field(stuck.get_object(), "why") + "\n";
   }
+  for (const auto& plugin : list(status, "plugins")) {
+    const auto unwell = plugin.is_object() ? field(plugin.get_object(), "unwell") : "";
+    if (!unwell.empty()) text += unwell + "\n";
+  }
   text += warnings_text(status) + "\n" + listeners_text(list(status, "listeners")) + "\n";
   if (const auto& plugins = list(status, "plugins"); !plugins.empty()) {
     text += plugins_text(plugins) + "\n";
@@ -218,6 +222,7 @@ std::string plugin_text(const json::object& plugin) {
         "errors"}) {
     add(key, field(plugin, key));
   }
+  add("not well", field(plugin, "unwell"));
   add("last error", field(plugin, "last_error"));
   add("trials", trials_text(plugin));
   if (const auto isolation = field(plugin, "isolation"); isolation != "none")

@@ -5,9 +5,18 @@
 
 namespace switchyard::host {
 
+OrRefusal<void> ControlApi::call(const char* function, std::function<sy_status(sy_error*)> body) {
+  call_.control.settle();
+  if (asked_) {
+    auto earlier = asked_->outcome();
+    if (!earlier && earlier.error().code == RefusalCode::CallHung) return earlier;
+  }
+  return call_(function, std::move(body));
+}
+
 OrRefusal<void> ControlApi::init(const sy_host& host, std::string config) {
   const auto made = std::make_shared<sy_instance*>(std::exchange(instance_, nullptr));
-  auto inited = call_(
+  auto inited = call(
       "init()", [made, table = table_, host = &host, text = std::move(config)](sy_error* error) {
         return table->init(host, {text.data(), text.size()}, made.get(), error);
       });
@@ -20,19 +29,19 @@ OrRefusal<void> ControlApi::init(const sy_host& host, std::string config) {
 }
 
 OrRefusal<void> ControlApi::start() {
-  return call_("start()", [table = table_, of = instance_](sy_error* error) {
+  return call("start()", [table = table_, of = instance_](sy_error* error) {
     return table->start(of, error);
   });
 }
 
 OrRefusal<void> ControlApi::activate() {
-  return call_("activate()", [table = table_, of = instance_](sy_error* error) {
+  return call("activate()", [table = table_, of = instance_](sy_error* error) {
     return table->activate(of, error);
   });
 }
 
 OrRefusal<void> ControlApi::take_over(std::shared_ptr<const HandedOver> state) {
-  return call_(
+  return call(
       "take_over()", [table = table_, of = instance_, handed = std::move(state)](sy_error* error) {
         std::vector<int> numbers;
         for (const auto& descriptor : handed->descriptors)
@@ -49,21 +58,34 @@ OrRefusal<void> ControlApi::take_over(std::shared_ptr<const HandedOver> state) {
 
 OrRefusal<std::shared_ptr<const HandedOver>> ControlApi::quiesce(std::uint32_t version) {
   const auto sink = std::make_shared<StateSink>(version);
-  auto quiet = call_("quiesce()", [table = table_, of = instance_, sink](sy_error* error) {
+  auto quiet = call("quiesce()", [table = table_, of = instance_, sink](sy_error* error) {
     return table->quiesce(of, &sink->table, error);
   });
   if (!quiet) return quiet.error();
   return std::shared_ptr<const HandedOver>{sink, &sink->handed};
 }
 
+std::function<sy_status(sy_error*)> ControlApi::health_call() const {
+  return [table = table_, of = instance_](sy_error* error) { return table->health(of, error); };
+}
+
 OrRefusal<void> ControlApi::health() {
-  return call_("health()", [table = table_, of = instance_](sy_error* error) {
-    return table->health(of, error);
-  });
+  return call("health()", health_call());
+}
+
+void ControlApi::ask_for_health() {
+  if (!asked_ && call_.control.idle()) asked_.emplace(call_, "health()", health_call());
+}
+
+std::optional<OrRefusal<void>> ControlApi::take_health() {
+  if (!asked_) return std::nullopt;
+  const bool idle = call_.control.idle(); // first: one that has not ended then is given up
+  if (asked_->has_ended()) return std::exchange(asked_, std::nullopt)->outcome();
+  return idle ? std::optional{asked_->outcome()} : std::nullopt;
 }
 
 OrRefusal<void> ControlApi::drain(std::uint64_t deadline, std::shared_ptr<DrainEnd> end) {
-  return call_(
+  return call(
       "drain()", [table = table_, of = instance_, deadline, end = std::move(end)](sy_error*) {
         const auto reach = [](void* context) { static_cast<DrainEnd*>(context)->reach(); };
         return table->drain(of, deadline, reach, end.get());
@@ -71,20 +93,20 @@ OrRefusal<void> ControlApi::drain(std::uint64_t deadline, std::shared_ptr<DrainE
 }
 
 OrRefusal<void> ControlApi::abort_all() {
-  return call_("abort_all()", [table = table_, of = instance_](sy_error*) -> sy_status {
+  return call("abort_all()", [table = table_, of = instance_](sy_error*) -> sy_status {
     table->abort_all(of);
     return SY_OK;
   });
 }
 
 OrRefusal<void> ControlApi::stop() {
-  return call_("stop()", [table = table_, of = instance_](sy_error* error) {
+  return call("stop()", [table = table_, of = instance_](sy_error* error) {
     return table->stop(of, error);
   });
 }
 
 OrRefusal<void> ControlApi::destroy() {
-  auto destroyed = call_("destroy()", [table = table_, of = instance_](sy_error*) -> sy_status {
+  auto destroyed = call("destroy()", [table = table_, of = instance_](sy_error*) -> sy_status {
     table->destroy(of);
     return SY_OK;
   });

@@ -8,7 +8,9 @@
 #include <host/plugin/refusal.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace switchyard::host {
@@ -29,6 +31,13 @@ public:
   [[nodiscard]] OrRefusal<std::shared_ptr<const HandedOver>> quiesce(std::uint32_t version);
   [[nodiscard]] OrRefusal<void> health();
 
+  /// health() without waiting, unless the control thread has work or an answer is still to be
+  /// taken. While it is overdue every other call is refused as CallHung.
+  void ask_for_health();
+
+  /// Its answer, once; nothing while it is within its limit, and CallHung as long as it is overdue.
+  [[nodiscard]] std::optional<OrRefusal<void>> take_health();
+
   /// `deadline` as sy_loops.now(). The plugin may reach `end` until it is destroyed.
   [[nodiscard]] OrRefusal<void> drain(std::uint64_t deadline, std::shared_ptr<DrainEnd> end);
 
@@ -42,9 +51,13 @@ public:
   [[nodiscard]] sy_instance* instance() const noexcept { return instance_; }
 
 private:
+  OrRefusal<void> call(const char* function, std::function<sy_status(sy_error* error)> body);
+  [[nodiscard]] std::function<sy_status(sy_error* error)> health_call() const;
+
   const ControlCaller& call_;
   const sy_plugin* const table_;
   sy_instance* instance_;
+  std::optional<BegunCall> asked_; ///< for its health
 };
 
 } // namespace switchyard::host

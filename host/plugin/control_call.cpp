@@ -4,9 +4,49 @@
 #include <host/plugin/control_call.hpp>
 #include <host/services/failure.hpp>
 
+#include <atomic>
 #include <memory>
 
 namespace switchyard::host {
+
+/// Shared with the thread, which may outlive everybody else.
+struct BegunCall::Call {
+  const std::string plugin;
+  const char* const function; ///< a literal
+  const std::chrono::milliseconds limit;
+  const std::function<sy_status(sy_error* error)> body;
+  sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
+  sy_status status = SY_OK;
+  bool returned = false;
+  std::atomic<bool> ended = false; ///< the three before are told then
+};
+
+BegunCall::BegunCall(
+    const ControlCaller& caller, const char* function, std::function<sy_status(sy_error*)> body)
+    : call_{new Call{caller.plugin, function, caller.limit, std::move(body)}} {
+  caller.control.begin(caller.limit, [call = call_] {
+    const BoundaryCrossed crossed{call->function, call->plugin.c_str()};
+    call->status = at_boundary(&call->error, [&] {
+      const auto status = call->body(&call->error);
+      call->returned = true;
+      return status;
+    });
+    call->ended = true;
+  });
+}
+
+bool BegunCall::has_ended() const noexcept {
+  return call_->ended;
+}
+
+OrRefusal<void> BegunCall::outcome() const {
+  using enum RefusalCode;
+  const auto& [plugin, function, limit, body, error, status, returned, ended] = *call_;
+  if (!ended) return refuse(CallHung, plugin, {function, duration_text(limit)});
+  if (!returned) return refuse(CallThrew, plugin, {function, said(error)});
+  if (status != SY_OK) return refuse(CallFailed, plugin, {function, said(error)});
+  return {};
+}
 
 OrRefusal<void> control_call(
     ControlThread& control,
@@ -14,29 +54,10 @@ OrRefusal<void> control_call(
     std::string_view plugin,
     const char* function,
     std::function<sy_status(sy_error* error)> body) {
-  using enum RefusalCode;
-
-  struct Call {
-    std::function<sy_status(sy_error* error)> body;
-    sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
-    sy_status status = SY_OK;
-    bool returned = false;
-  };
-
-  const auto call = std::make_shared<Call>(Call{std::move(body)});
-  // Both texts outlive a call that is given up: a literal, and what the call itself holds.
-  const auto in_time = control.run(limit, [call, function, name = std::string{plugin}] {
-    const BoundaryCrossed crossed{function, name.c_str()};
-    call->status = at_boundary(&call->error, [&] {
-      const auto status = call->body(&call->error);
-      call->returned = true;
-      return status;
-    });
-  });
-  if (!in_time) return refuse(CallHung, plugin, {function, duration_text(limit)});
-  if (!call->returned) return refuse(CallThrew, plugin, {function, said(call->error)});
-  if (call->status != SY_OK) return refuse(CallFailed, plugin, {function, said(call->error)});
-  return {};
+  control.settle();
+  const BegunCall call{{control, limit, std::string{plugin}}, function, std::move(body)};
+  if (control.settle()) return call.outcome();
+  return refuse(RefusalCode::CallHung, plugin, {function, duration_text(limit)});
 }
 
 std::string duration_text(std::chrono::milliseconds time) {

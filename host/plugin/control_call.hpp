@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,25 @@ struct ControlCaller {
   operator()(const char* function, std::function<sy_status(sy_error* error)> body) const {
     return control_call(control, limit, plugin, function, std::move(body));
   }
+};
+
+/// Such a call that nobody waits for.
+class BegunCall {
+public:
+  /// The control thread of `caller` is idle.
+  BegunCall(
+      const ControlCaller& caller,
+      const char* function,
+      std::function<sy_status(sy_error* error)> body);
+
+  [[nodiscard]] bool has_ended() const noexcept;
+
+  /// As control_call(); CallHung while it has not ended.
+  [[nodiscard]] OrRefusal<void> outcome() const;
+
+private:
+  struct Call;
+  std::shared_ptr<Call> call_;
 };
 
 /// "5 s", "300 ms"

@@ -46,6 +46,12 @@ ControlThread::~ControlThread() {
 }
 
 bool ControlThread::run(std::chrono::milliseconds limit, std::function<void()> work) {
+  settle();
+  begin(limit, std::move(work));
+  return settle();
+}
+
+void ControlThread::begin(std::chrono::milliseconds limit, std::function<void()> work) {
   if (!desk_) {
     desk_ = std::make_shared<Desk>();
     const SignalsBlocked blocked;
@@ -57,12 +63,32 @@ bool ControlThread::run(std::chrono::milliseconds limit, std::function<void()> w
   }
   BOOST_ASSERT(thread_.get_id() != std::this_thread::get_id());
 
-  std::unique_lock lock{desk_->mutex};
+  due_ = std::chrono::steady_clock::now() + limit;
+  const std::lock_guard lock{desk_->mutex};
+  BOOST_ASSERT(!desk_->work);
   desk_->work = std::move(work);
   desk_->changed.notify_all();
-  if (desk_->changed.wait_for(lock, limit, [&] { return !desk_->work; })) return true;
-  desk_->leave = true;
-  lock.unlock();
+}
+
+bool ControlThread::done_by(std::chrono::steady_clock::time_point time) {
+  if (!desk_) return true;
+  std::unique_lock lock{desk_->mutex};
+  return desk_->changed.wait_until(lock, time, [&] { return !desk_->work; });
+}
+
+bool ControlThread::idle() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now >= due_) settle();
+  return done_by(now);
+}
+
+bool ControlThread::settle() {
+  if (done_by(due_)) return true;
+  {
+    const std::lock_guard lock{desk_->mutex};
+    desk_->leave = true;
+    desk_->changed.notify_all();
+  }
   thread_.detach();
   desk_.reset();
   ++given_up_;
@@ -70,6 +96,7 @@ bool ControlThread::run(std::chrono::milliseconds limit, std::function<void()> w
 }
 
 bool ControlThread::renew(std::chrono::milliseconds limit) {
+  settle();
   if (!desk_) return true;
   {
     const std::lock_guard lock{desk_->mutex};

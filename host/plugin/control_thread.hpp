@@ -23,6 +23,15 @@ public:
   /// all that it uses. Not from the thread itself.
   [[nodiscard]] bool run(std::chrono::milliseconds limit, std::function<void()> work);
 
+  /// The same without waiting; the thread is idle(). Whoever comes next waits for it first.
+  void begin(std::chrono::milliseconds limit, std::function<void()> work);
+
+  /// Waits for what has been begun, for the rest of its limit. False: it is given up.
+  bool settle();
+
+  /// Whether nothing runs that is still within its limit. What is beyond it is given up.
+  [[nodiscard]] bool idle();
+
   /// Ends the thread, and with it everything thread_local that plugins have left on it; the next
   /// run() starts another. False: a destructor of theirs still runs after `limit`, and the thread
   /// is left behind.
@@ -33,8 +42,12 @@ public:
 
 private:
   struct Desk;
+
+  bool done_by(std::chrono::steady_clock::time_point time);
+
   std::shared_ptr<Desk> desk_; ///< null: no thread
   std::thread thread_;
+  std::chrono::steady_clock::time_point due_; ///< of what was begun last
   std::size_t given_up_ = 0;
 };
 

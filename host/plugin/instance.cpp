@@ -94,6 +94,7 @@ struct Instance::State {
   PluginState state = PluginState::Found;
   std::string why;
   std::string forced;
+  std::string unwell;
   bool retained = false;
   std::uint32_t share = 0; ///< of a Canary
 
@@ -562,6 +563,25 @@ void Instance::stop() {
 OrRefusal<void> Instance::health() {
   BOOST_ASSERT(state_->plugin->instance() != nullptr && !state_->retained);
   return state_->plugin->health();
+}
+
+// The stand-in of an isolated one would keep the control thread for as long as its process likes.
+void Instance::ask_for_health() {
+  auto& s = *state_;
+  if (s.state == PluginState::Serving && s.code->isolated() == nullptr) s.plugin->ask_for_health();
+}
+
+void Instance::hear_of_health() {
+  auto& s = *state_;
+  const auto well = s.state == PluginState::Serving ? s.plugin->take_health() : std::nullopt;
+  if (!well) return;
+  const auto before = std::exchange(s.unwell, *well ? "" : well->error().text);
+  if (before.empty() == s.unwell.empty()) return;
+  *well ? s.log(SY_LOG_INFO, "well again") : s.log(SY_LOG_ERROR, "not well: " + s.unwell);
+}
+
+std::string_view Instance::unwell() const noexcept {
+  return state_->state == PluginState::Serving ? state_->unwell : std::string_view{};
 }
 
 PluginState Instance::state() const noexcept {

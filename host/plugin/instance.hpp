@@ -190,6 +190,14 @@ public:
   /// nothing is left but give_up().
   [[nodiscard]] OrRefusal<void> health();
 
+  /// Asks one that is Serving in this process for the same, without waiting, and without any
+  /// consequence but for unwell(), once hear_of_health() finds the answer; that logs a change.
+  void ask_for_health();
+  void hear_of_health();
+
+  /// Its sentence while it is Serving and has last said that it is not well, or says nothing.
+  [[nodiscard]] std::string_view unwell() const noexcept;
+
   [[nodiscard]] PluginState state() const noexcept;
   [[nodiscard]] const std::string& why() const noexcept; ///< of Failed and Retained, else empty
   [[nodiscard]] bool code_stays() const noexcept; ///< for good: it is Retained, or Failed that way

@@ -1,7 +1,7 @@
 find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
 
 add_library(host_serve STATIC
-  dial_service.cpp give_to_plugin.cpp handshake.cpp host_metrics.cpp loop_service.cpp loop_watch.cpp plugin_log.cpp refusal_log.cpp
+  dial_service.cpp give_to_plugin.cpp handshake.cpp health_watch.cpp host_metrics.cpp loop_service.cpp loop_watch.cpp plugin_log.cpp refusal_log.cpp
   resolver.cpp run.cpp serve.cpp server.cpp stages.cpp status.cpp succession_service.cpp supervisor.cpp)
 add_library(switchyard::host_serve ALIAS host_serve)
 target_include_directories(host_serve PUBLIC ${PROJECT_SOURCE_DIR})

@@ -31,14 +31,16 @@ prometheus::ClientMetric counted(std::uint64_t value, std::string label, std::st
 } // namespace
 
 std::string host_metrics(
-    const Config& config, const Loops& loops, const Listening& listening, std::size_t stuck_loops) {
+    const Config& config, const Loops& loops, const Listening& listening, Trouble trouble) {
   const auto sum = totals(loops);
   prometheus::ClientMetric accepted;
   accepted.counter.value = static_cast<double>(sum.accepted);
   prometheus::ClientMetric open;
   open.gauge.value = static_cast<double>(sum.open);
   prometheus::ClientMetric stuck;
-  stuck.gauge.value = static_cast<double>(stuck_loops);
+  stuck.gauge.value = static_cast<double>(trouble.stuck_loops);
+  prometheus::ClientMetric unwell;
+  unwell.gauge.value = static_cast<double>(trouble.unwell_plugins);
   std::vector<prometheus::ClientMetric> closed;
   for (std::size_t i = 0; i < sum.closed.size(); ++i)
     closed.push_back(counted(sum.closed[i], "reason", to_string(static_cast<CloseReason>(i))));
@@ -60,7 +62,8 @@ std::string host_metrics(
            "Connections a listener has taken from the kernel.",
            Counter,
            std::move(listeners)),
-       family("loops_stuck", "Loops without a turn for limits.control_timeout.", Gauge, {stuck})});
+       family("loops_stuck", "Loops without a turn for limits.control_timeout.", Gauge, {stuck}),
+       family("plugins_unwell", "Plugins that serve and are not well.", Gauge, {unwell})});
 }
 
 } // namespace switchyard::host

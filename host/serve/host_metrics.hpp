@@ -7,9 +7,15 @@
 
 namespace switchyard::host {
 
+/// What keeps a server from being ready.
+struct Trouble {
+  std::size_t stuck_loops;
+  std::size_t unwell_plugins;
+};
+
 /// What the host itself counts, in the Prometheus exposition format: the counters of status under
 /// the prefix that no plugin can have. Any thread.
-[[nodiscard]] std::string host_metrics(
-    const Config& config, const Loops& loops, const Listening& listening, std::size_t stuck_loops);
+[[nodiscard]] std::string
+host_metrics(const Config& config, const Loops& loops, const Listening& listening, Trouble trouble);
 
 } // namespace switchyard::host

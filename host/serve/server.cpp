@@ -397,8 +397,8 @@ Server::End Server::shut_down_now() {
 }
 
 std::string Server::metrics() const {
-  return host_metrics(config_, loops_, in_use_.listening, watch_.stuck().size()) +
-         services_.metrics.text();
+  const Trouble trouble{watch_.stuck().size(), count_unwell(*plugins_)};
+  return host_metrics(config_, loops_, in_use_.listening, trouble) + services_.metrics.text();
 }
 
 } // namespace switchyard::host

@@ -4,6 +4,7 @@
 #include <host/listen/listening.hpp>
 #include <host/log/log.hpp>
 #include <host/plugin/plugin_set.hpp>
+#include <host/serve/health_watch.hpp>
 #include <host/serve/loop_watch.hpp>
 #include <host/serve/stages.hpp>
 #include <host/services/services.hpp>
@@ -110,6 +111,9 @@ public:
   /// Each LoopWatch::kInterval, until finish().
   void look_at_loops() { watch_.look(config_.limits.control_timeout); }
 
+  /// The same for the health of plugins. The server has started.
+  void look_at_plugins() { health_.look(*plugins_); }
+
   /// A sentence of a loop that look_at_loops() has found stuck, and that still is.
   [[nodiscard]] std::optional<std::string> stuck_loop() const;
 
@@ -145,6 +149,7 @@ private:
   DispatchSwitch dispatch_;  // older than the loops
   Loops loops_;
   LoopWatch watch_{log_.component("listen")};
+  HealthWatch health_;
   Prepared in_use_; // what the loops have
   sy_loops loop_service_;
   Services services_;

@@ -32,6 +32,7 @@ json::object describe(const Instance& plugin) {
       {"generation", plugin.generation()},
       {"isolation", plugin.origin().config.isolation == Isolation::Process ? "process" : "none"}};
   add_process(object, plugin);
+  if (const auto unwell = plugin.unwell(); !unwell.empty()) object["unwell"] = unwell;
   if (const auto* manifest = plugin.manifest(); manifest != nullptr) {
     object["id"] = manifest->id;
     object["version"] = manifest->version;
@@ -112,7 +113,7 @@ json::object Server::status() const {
       {"version", SWITCHYARD_VERSION},
       {"pid", ::getpid()},
       {"uptime_s", std::chrono::duration<double>{uptime}.count()},
-      {"ready", ready_ && stuck.empty()},
+      {"ready", ready_ && stuck.empty() && count_unwell(*plugins_) == 0},
       {"config", config_.file},
       {"loops", loops_.size()},
       {"stuck_loops", std::move(stuck)},

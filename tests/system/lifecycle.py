@@ -321,6 +321,7 @@ class Counts(unittest.TestCase):
             "switchyard_host_connections_open": connections["open"],
             'switchyard_host_listener_accepted_total{listener="server"}': connections["accepted"],
             "switchyard_host_loops_stuck": 0,
+            "switchyard_host_plugins_unwell": 0,
         }
         for reason, count in connections["closed"].items():
             expected[f'switchyard_host_connections_closed_total{{reason="{reason}"}}'] = count

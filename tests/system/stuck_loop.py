@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A plugin blocks a loop for good: the operator is told which, and what else is asked for does not get the blame."""
+"""A plugin blocks a loop for good, or is not well: the operator is told which, and what else is asked for does not get the blame."""
 
 import os
 import select
@@ -90,6 +90,31 @@ class StuckLoop(Swap):
         self.start(loops=1)
         self.block_first_loop()
         self.assertRegex(self.reload(expected=1), "netrpc: cannot begin to serve: " + STUCK)
+
+
+class Unwell(Swap):
+    def test_is_told_unasked_and_serves_on_until_it_is_swapped(self):
+        with Server(plugins={"swapped": {"library": version("swapped_unwell")}}, swap={"window": "0s"}) as server:
+            server.wait_for_line(r"plugin.swapped: not well: .*the table is full")
+            self.assertEqual(server.metrics()["switchyard_host_plugins_unwell"], 1)
+            status = subprocess.run([BINARY, "status", "--socket", server.socket], capture_output=True, text=True, timeout=START)
+            self.assertEqual(status.returncode, 1)
+            self.assertRegex(status.stdout, "not ready.*\nplugin swapped: health.. failed: the table is full")
+            with wire.dial(server.address) as connection:
+                wire.send(connection, bytes([SWAPPED]))
+                self.assertEqual(wire.read_exactly(connection, 7), b"unwell\n")
+
+            command("plugin", "swap", "swapped", version("swapped_good"), "--socket", server.socket)
+            self.assertTrue(server.status()["ready"])
+
+    def test_one_that_does_not_answer_holds_up_nobody(self):
+        plugins = {"swapped": {"library": version("swapped_hang_in_health")}}
+        with Server(plugins=plugins, swap={"window": "0s"}, limits={"control_timeout": "4s" if SANITIZED else "2s"}) as server:
+            server.wait_for_line(r"plugin.swapped: not well: .*health.. did not return within")
+            self.assertEqual(server.status()["plugins"][0]["state"], "serving")
+            command("plugin", "swap", "swapped", version("swapped_good"), "--socket", server.socket)
+            server.wait_for_line(r"plugin.swapped: retained reason=.*health")  # a thread is still in it
+            self.assertTrue(server.status()["ready"])
 
 
 if __name__ == "__main__":

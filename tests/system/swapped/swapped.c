@@ -202,6 +202,9 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 static sy_status health(sy_instance* instance, sy_error* error) {
 #if defined(DEADLOCKS)
   take_the_lock();
+#elif defined(HANG_IN_HEALTH)
+  for (;;)
+    pause();
 #elif defined(CRASH_IN_HEALTH)
   if (atomic_fetch_add(&instance->checks, 1) >= 3) __builtin_trap(); /* after the flip */
 #elif defined(UNWELL_AFTER)
