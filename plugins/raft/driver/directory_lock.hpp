@@ -8,7 +8,9 @@
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
+#include <optional>
 #include <string>
+#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -35,14 +37,7 @@ public:
   /// The lock that `descriptor` is, of another instance that has the directory, and goes on to have
   /// it: whoever lets go of it last gives it back. Throws Failure when it is that of another one.
   DirectoryLock(const std::string& path, int descriptor) {
-    const auto name = path + "/lock";
-
-    struct stat wanted {};
-
-    struct stat given {};
-
-    if (::stat(name.c_str(), &wanted) != 0 || ::fstat(descriptor, &given) != 0 ||
-        given.st_dev != wanted.st_dev || given.st_ino != wanted.st_ino) {
+    if (is_not_of(path, identity_of(descriptor))) {
       throw Failure{
           SY_INVALID,
           "what was handed over is the lock of another directory than " + path +
@@ -61,11 +56,36 @@ public:
 
   [[nodiscard]] int descriptor() const noexcept { return fd_; }
 
+  /// Device and inode of a lock.
+  using Identity = std::pair<dev_t, ino_t>;
+
+  [[nodiscard]] Identity identity() const noexcept { return identity_of(fd_); }
+
+  /// Why whoever opens the directory `path` now would not come to that lock; nothing: they would.
+  [[nodiscard]] static std::optional<std::string>
+  is_not_of(const std::string& path, Identity lock) {
+    const auto name = path + "/lock";
+
+    struct stat found {};
+
+    if (::stat(name.c_str(), &found) != 0 || ::access(path.c_str(), R_OK | W_OK) != 0)
+      return std::generic_category().message(errno);
+    if (Identity{found.st_dev, found.st_ino} != lock) return "another one is in its place";
+    return std::nullopt;
+  }
+
   ~DirectoryLock() {
     if (fd_ >= 0) ::close(fd_);
   }
 
 private:
+  static Identity identity_of(int descriptor) noexcept {
+    struct stat held {};
+
+    ::fstat(descriptor, &held);
+    return {held.st_dev, held.st_ino};
+  }
+
   [[noreturn]] static void fail(const char* what, const std::string& path) {
     throw Failure{SY_INVALID, what + path + ": " + std::strerror(errno)};
   }

@@ -433,6 +433,7 @@ void Node::be_alone(const raftwire::Configuration& alone) {
 }
 
 void Node::health() {
+  check_directory();
   const std::lock_guard lock{mutex_};
   if (!disk_error_.empty()) throw Failure{SY_INTERNAL, disk_error_};
   if (!machine_error_.empty()) throw Failure{SY_INTERNAL, machine_error_};

@@ -281,6 +281,7 @@ private:
   [[nodiscard]] bool write_due() const;
   void write_batch(std::unique_lock<std::mutex>& lock);
   void open_directory();
+  void check_directory();
   void found(const raftwire::Configuration& founders);
   void open_core(std::uint64_t commit_index);
 

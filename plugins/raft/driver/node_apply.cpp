@@ -117,8 +117,9 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
     machine_failed(
         "the state machine has applied " + std::to_string(*at) + ", but the log ends at " +
         std::to_string(core_->log().last_index()) +
-        ": this is not the log it was made from. Stop the server, empty the state machine's "
-        "directory as well (data_dir of the catalog), and start it again");
+        ": this is not the log it was made from. Where no other server has the state, this may be "
+        "its only copy: keep it. Else stop the server, empty the state machine's directory as well "
+        "(data_dir of the catalog), and start it again");
     return false;
   }
   leadership_ = leader_;

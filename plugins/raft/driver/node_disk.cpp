@@ -25,6 +25,20 @@ void Node::open_directory() {
   disk_ = std::move(*disk);
 }
 
+/// Open files are written to as ever when their names have gone. Throws Failure.
+void Node::check_directory() {
+  std::unique_lock lock{mutex_};
+  if (!lock_) return;
+  const auto held = lock_->identity();
+  lock.unlock();
+  if (const auto why = DirectoryLock::is_not_of(settings_.data_dir, held)) {
+    throw Failure{
+        SY_INTERNAL,
+        "the data directory " + settings_.data_dir + " is not as it was at the start (" + *why +
+            "), and the next one would not find this log: put it back, or save a backup now"};
+  }
+}
+
 /// One entry and a term, the same on every founding server.
 void Node::found(const raftwire::Configuration& founders) {
   const auto data = raftwire::encode_configuration(founders);

@@ -27,6 +27,7 @@ std::string text(const Ballot& ballot) {
 /// Calls that wait come first: what they ask for is then certain to be done, and known to be. Both
 /// together take no more than a third of an election, after which the others would elect somebody.
 void Node::step_aside() {
+  check_directory(); // or nobody could go on, this version neither
   const auto begun = std::chrono::steady_clock::now();
   const auto limit = std::min<Duration>(settings_.core.election_timeout / 3, kAsideLimit);
   {
