@@ -98,16 +98,23 @@ std::string no_target(std::string_view address) {
 std::string problem_of(const Raft& raft, const sy_raft_change& change) {
   struct Known {
     std::string_view id;
+    std::string_view address;
     bool member = false;
     bool voter = false;
-  } known{view(change.id)};
+    std::size_t voters = 0;
+    std::string there{}; ///< another server at that address
+  } known{view(change.id), view(change.address)};
 
   if (change.kind != SY_RAFT_REMOVE && !is_target(view(change.address)))
     return no_target(view(change.address));
   const auto look = [](void* into, const sy_raft_state* state) {
     auto& wanted = *static_cast<Known*>(into);
     for (const auto& server : std::span{state->servers, state->server_count}) {
-      if (view(server.id) != wanted.id) continue;
+      wanted.voters += server.voter != 0 ? 1 : 0;
+      if (view(server.id) != wanted.id) {
+        if (view(server.address) == wanted.address) wanted.there = view(server.id);
+        continue;
+      }
       wanted.member = true;
       wanted.voter = server.voter != 0;
     }
@@ -116,6 +123,10 @@ std::string problem_of(const Raft& raft, const sy_raft_change& change) {
   const std::string id{known.id};
   if (change.kind == SY_RAFT_REMOVE && !known.member)
     return "no server is called " + id + "; \"switchyard cluster peers\" lists them";
+  if (change.kind == SY_RAFT_REMOVE && known.voter && known.voters == 1)
+    return id + " is the only voter: add another one first";
+  if (change.kind != SY_RAFT_REMOVE && !known.there.empty())
+    return std::string{known.address} + " is the address of " + known.there;
   if (change.kind == SY_RAFT_ADD_NONVOTER && known.voter)
     return id + " has a vote, and would keep it: remove it first, then add it without one";
   return {};

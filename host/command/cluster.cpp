@@ -1,6 +1,7 @@
 #include "cluster.hpp"
 
 #include "confirm.hpp"
+#include "members.hpp"
 #include "report.hpp"
 #include "server_answer.hpp"
 #include "table.hpp"
@@ -14,6 +15,9 @@
 #include <boost/json/serialize.hpp>
 
 #include <chrono>
+#include <cstdio>
+#include <optional>
+#include <thread>
 
 namespace switchyard::host {
 
@@ -28,24 +32,19 @@ std::string number(const json::object& object, std::string_view part, std::strin
   return value != nullptr ? json::serialize(*value) : std::string{};
 }
 
+std::string standing(const Member& member) {
+  if (member.leader) return "leader";
+  if (!member.answers) return {};
+  if (member.follows()) return "follower";
+  const std::string how = *member.answers ? "out of step" : "silent";
+  return member.trouble.empty() ? how : how + ": " + member.trouble;
+}
+
 std::string peers_text(const json::object& answer) {
   Table table{{{"SERVER"}, {"ADDRESS"}, {"VOTE"}, {"ROLE"}}};
-  const auto* servers = answer.if_contains("servers");
-  if (servers != nullptr && servers->is_array()) {
-    for (const auto& one : servers->get_array()) {
-      const auto* server = one.if_object();
-      if (server == nullptr) continue;
-      const auto yes = [&](std::string_view key) {
-        const auto* value = server->if_contains(key);
-        return value != nullptr && *value == true;
-      };
-      table.add(
-          {text(*server, "id"),
-           text(*server, "address"),
-           yes("voter") ? "yes" : "no",
-           yes("leader") ? "leader" : ""});
-    }
-  }
+  const auto members = members_in(answer);
+  for (const auto& member : members)
+    table.add({member.id, member.address, member.voter ? "yes" : "no", standing(member)});
   std::string shown = table.text();
   shown += "\nthis server: " + text(answer, "id") + ", " + text(answer, "role") + " in term " +
            (answer.if_contains("term") != nullptr ? json::serialize(answer.at("term")) : "") +
@@ -53,13 +52,14 @@ std::string peers_text(const json::object& answer) {
            number(answer, "log", "applied") + ", last " + number(answer, "log", "last") +
            ", snapshot " + number(answer, "log", "snapshot") + "\n";
   const auto* leader = answer.if_contains("leader");
-  if (servers != nullptr && servers->is_array() && servers->get_array().empty()) {
+  if (members.empty()) {
     shown += "this server is in no cluster yet: \"switchyard cluster bootstrap\" begins one here, "
              "\"cluster add\" at the leader of another takes it in\n";
   } else if (
       leader != nullptr && leader->is_object() && text(leader->get_object(), "address").empty()) {
     shown += "no leader is known: a majority of the servers has to run and to reach each other "
-             "(\"switchyard plugin why raft\" says what this one lacks)\n";
+             "(\"switchyard status\" and the log say what this one lacks). If it is lost for good, "
+             "see \"switchyard cluster recover\"\n";
   }
   const auto* machine = answer.if_contains("state_machine");
   if (machine != nullptr && *machine == false) {
@@ -95,10 +95,73 @@ bool is_reachable(const std::string& address) {
   return there.good();
 }
 
+json::object to_add(const ClusterOrder& order, bool voter) {
+  return {
+      {"command", "cluster.add"}, {"id", order.id}, {"address", order.address}, {"voter", voter}};
+}
+
+// Of a server that is to get a vote: how long it may take nothing, and how long for all of the log.
+constexpr std::chrono::seconds kOutOfStep{5};
+constexpr std::chrono::minutes kCatchingUp{10};
+constexpr std::chrono::milliseconds kLook{50};
+constexpr std::chrono::seconds kTell{2};
+
+/// Waits until the member `id` has the log up to `index`. `why`: a clause when it does not follow.
+ExitCode
+catch_up(const Target& target, const std::string& id, std::uint64_t index, std::string& why) {
+  using Clock = std::chrono::steady_clock;
+  const auto begun = Clock::now();
+  auto followed = begun;
+  auto told = begun;
+  for (;; std::this_thread::sleep_for(kLook)) {
+    std::optional<Member> member;
+    const auto asked = with_peers(target, [&](const json::object& peers) {
+      if (text(peers, "role") == "leader") member = member_in(peers, id);
+      return kDone;
+    });
+    if (asked != kDone) return asked;
+    if (!member) {
+      const auto sentence = "the cluster has changed while " + id + " was tried without a vote";
+      return report(target.output, kFailed, sentence + ": see \"switchyard cluster peers\"");
+    }
+    // A version of raft that says nothing of followers is trusted as it used to be.
+    if (!member->answers || (member->follows() && member->match >= index)) return kDone;
+    const auto now = Clock::now();
+    if (member->follows()) followed = now;
+    if (now - followed > kOutOfStep) why = standing(*member);
+    if (now - begun > kCatchingUp) why = "too slow: add it with --nonvoter, and later without";
+    if (!why.empty()) return kDone;
+    if (now - told < kTell || target.output != Output::Text) continue;
+    told = now;
+    const auto has = id + " has " + std::to_string(member->match) + " of " + std::to_string(index);
+    std::fprintf(stderr, "%s entries\n", has.c_str());
+  }
+}
+
+/// A voter that does not follow may take the majority away, and with it the means to remove it.
+ExitCode try_without_vote(const Target& target, const ClusterOrder& order, bool is_member) {
+  std::string why;
+  const auto code = with_answer(target, to_add(order, false), [&](const json::object& added) {
+    return catch_up(target, order.id, added.at("index").to_number<std::uint64_t>(), why);
+  });
+  if (why.empty()) return code;
+  const auto refuse = [&](const json::object& removed) {
+    return report(
+        target.output,
+        kFailed,
+        order.id + " does not follow (" + why + ") and " +
+            (removed.empty() ? "is a member without a vote" : "has not been added") +
+            ". A server that joins has that name as its node, bootstrap = false, empty data "
+            "directories, and a certificate of this cluster's CA where there is TLS");
+  };
+  if (is_member) return refuse({});
+  return with_any_answer(target, {{"command", "cluster.remove"}, {"id", order.id}}, refuse);
+}
+
 } // namespace
 
 ExitCode cluster_peers(const Target& target) {
-  return with_answer(target, {{"command", "cluster.peers"}}, [&](const json::object& answer) {
+  return with_peers(target, [&](const json::object& answer) {
     if (target.output == Output::Json) {
       print(answer);
     } else {
@@ -109,22 +172,32 @@ ExitCode cluster_peers(const Target& target) {
 }
 
 ExitCode cluster_add(const Target& target, const ClusterOrder& order) {
-  const bool matters = !order.nonvoter && !order.yes && is_target(order.address);
-  if (matters && !is_reachable(order.address)) {
-    return report(
-        target.output,
-        kFailed,
-        "nobody answers at " + order.address +
-            ": a vote counts although its server is not there, and the cluster may stand still for "
-            "want of it. Start the server first, or add it with --nonvoter, or with --yes");
-  }
-  return carry_out(
-      target,
-      {{"command", "cluster.add"},
-       {"id", order.id},
-       {"address", order.address},
-       {"voter", !order.nonvoter}},
-      order.id + (order.nonvoter ? " is a member without a vote" : " is a member"));
+  const auto add = [&] {
+    const auto* done = order.nonvoter ? " is a member without a vote" : " is a member";
+    return carry_out(target, to_add(order, !order.nonvoter), order.id + done);
+  };
+  if (order.yes || !is_target(order.address)) return add();
+  return with_peers(target, [&](const json::object& peers) {
+    const auto known = member_in(peers, order.id);
+    if (known && known->address != order.address) {
+      return report(
+          target.output,
+          kFailed,
+          order.id + " is at " + known->address +
+              ". Give another server a name of its own; if this one has moved, say --yes");
+    }
+    if (order.nonvoter || (known && known->voter) || text(peers, "role") != "leader") return add();
+    if (!is_reachable(order.address)) {
+      return report(
+          target.output,
+          kFailed,
+          "nobody answers at " + order.address +
+              ": a vote counts although its server is not there, and the cluster may stand still "
+              "for want of it. Start the server first, or add it with --nonvoter, or with --yes");
+    }
+    const auto tried = try_without_vote(target, order, known.has_value());
+    return tried == kDone ? add() : tried;
+  });
 }
 
 ExitCode cluster_transfer(const Target& target, const ClusterOrder& order) {
@@ -144,12 +217,18 @@ ExitCode cluster_remove(const Target& target, const ClusterOrder& order) {
   const auto warning =
       "This takes " + order.id +
       " out of the cluster. With fewer voters the cluster bears fewer failures: of 3 one may fail, "
-      "of 2 none. The server itself goes on running, and must be emptied before it joins again.";
+      "of 2 none. The server itself goes on running, and must be emptied, and have bootstrap = "
+      "false, "
+      "before it joins again.";
   if (!meant(target.output, order.yes, warning, code)) return code;
-  return carry_out(
-      target,
-      {{"command", "cluster.remove"}, {"id", order.id}},
-      order.id + " is no member any more");
+  return with_peers(target, [&](const json::object& peers) {
+    const auto lost = lost_without(members_in(peers), order.id);
+    if (!lost.empty()) return report(target.output, kFailed, lost);
+    return carry_out(
+        target,
+        {{"command", "cluster.remove"}, {"id", order.id}},
+        order.id + " is no member any more");
+  });
 }
 
 ExitCode cluster_bootstrap(const Target& target, const ClusterOrder& order) {

@@ -276,7 +276,10 @@ void add_cluster(CLI::App& app, Order& order) {
   join->add_option("node", wanted.id, "Its name")->type_name("NODE")->required();
   join->add_option("address", wanted.address, "What others dial")->type_name("IP:PORT")->required();
   join->add_flag("--nonvoter", wanted.nonvoter, "It gets the log and has no vote");
-  join->add_flag("--yes", wanted.yes, "Give it a vote although nobody answers there");
+  join->add_flag(
+      "--yes",
+      wanted.yes,
+      "Give it a vote at once, although it may not follow; or move it to this address");
   join->callback([&order] {
     order.carry_out = [&order] { return cluster_add(order.target, order.cluster); };
   });

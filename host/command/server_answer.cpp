@@ -58,6 +58,17 @@ ExitCode with_answer(
       target, [&](const std::string& socket) { return ask(socket, request); }, show, offline);
 }
 
+ExitCode
+with_any_answer(const Target& target, const boost::json::object& request, const Show& show) {
+  const auto ask_it = [&](const std::string& socket) -> Answer {
+    auto answer = ask(socket, request);
+    if (!answer && answer.error().kind == ControlFailure::Kind::Refused)
+      return boost::json::object{};
+    return answer;
+  };
+  return carry(target, ask_it, show, {});
+}
+
 ExitCode with_lines(
     const Target& target,
     const boost::json::object& request,

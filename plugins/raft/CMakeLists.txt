@@ -19,7 +19,7 @@ add_library(plugin_raft STATIC
   driver/node_actions.cpp driver/node_apply.cpp driver/node_calls.cpp driver/node_disk.cpp driver/node_hand_over.cpp
   driver/node_loops.cpp driver/node_restore.cpp driver/outbound.cpp
   driver/outbounds.cpp driver/wire.cpp
-  consensus.cpp instance.cpp)
+  commands.cpp consensus.cpp instance.cpp)
 add_library(switchyard::plugin_raft ALIAS plugin_raft)
 target_compile_options(plugin_raft PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
 set_target_properties(plugin_raft PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)

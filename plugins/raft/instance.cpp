@@ -1,3 +1,4 @@
+#include <plugins/raft/commands.hpp>
 #include <plugins/raft/consensus.hpp>
 #include <plugins/raft/instance.hpp>
 
@@ -170,6 +171,7 @@ void Instance::pass_loops() {
 }
 
 const void* Instance::query(std::string_view id) {
+  if (id == kCommands) return &commands_table();
   if (id == SY_RAFT_CONSENSUS) return &consensus_table();
   return id == SY_RAFT_RESTORE ? &restore_table() : nullptr;
 }

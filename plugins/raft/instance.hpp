@@ -46,6 +46,8 @@ public:
 
   [[nodiscard]] Node& node() noexcept { return node_; }
 
+  [[nodiscard]] const Loops& loops() const noexcept { return loops_; }
+
   /// Lets `work` end the node and begin it anew, on a thread of its own. `done` is told, unless it
   /// returns anything but SY_OK. Any thread.
   sy_status begin_anew(std::function<void(Node&)> work, sy_raft_done done, void* context);

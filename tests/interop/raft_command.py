@@ -3,6 +3,8 @@
 
 import contextlib
 import json
+import pathlib
+import re
 import tempfile
 import unittest
 
@@ -56,6 +58,8 @@ class ClusterCommand(unittest.TestCase):
                 (("add", "s9", "nowhere"), '"nowhere" is no address that other servers can dial'),
                 (("add", "s9", "127.0.0.1:1"), "nobody answers at 127.0.0.1:1: "),
                 (("add", other.name, other.address, "--nonvoter"), f"{other.name} has a vote"),
+                (("add", other.name, leader.address), f"{other.name} is at {other.address}"),
+                (("add", "s9", other.address), f"is the address of {other.name}"),
                 (("remove", "s9", "--yes"), "no server is called s9"),
             ):
                 with self.subTest(words):
@@ -78,7 +82,9 @@ class ClusterCommand(unittest.TestCase):
             self.on(one, "add", two.name, two.address)
             until(lambda: two.sum() == one.sum(), "the same")
             self.assertIn("leads", self.on(one, "recover", "--yes", expected=1))
+            self.assertIn(f"follows {one.address}", self.on(two, "recover", "--yes", expected=1))
             one.kill()
+            until(lambda: not self.peers(two)["leader"]["address"], "no leader")
             self.on(two, "recover", "--yes")
             until(two.leads, "leads alone")
             self.assertEqual(two.ask("get kept"), "1")
@@ -88,6 +94,51 @@ class ClusterCommand(unittest.TestCase):
             for node in one, two:
                 with contextlib.suppress(Exception):
                     node.kill()
+
+    def test_no_live_voter_is_removed_that_the_majority_needs(self):
+        with Cluster(self.directory, [Ours, Ours, Ours]) as cluster:
+            leader = cluster.leader()
+            dead, live = (node for node in cluster.nodes if node is not leader)
+            dead.kill()
+            until(lambda: re.search(f"{dead.name} .* silent: ", self.on(leader, "peers")), "it is missed")
+            self.assertIn(f"who is missing: {dead.name}", self.on(leader, "remove", live.name, "--yes", expected=1))
+            until(lambda: re.search(f"{live.name} .* follower", self.on(leader, "peers")), "the other one follows")
+            self.on(leader, "remove", dead.name, "--yes")
+            dead.start()
+
+    def test_who_does_not_follow_gets_no_vote(self):
+        with contextlib.ExitStack() as running:
+            one, own, misnamed = (Ours(name, self.directory) for name in ("s1", "s2", "s3"))
+            for node in one, own, misnamed:
+                node.start()
+                running.callback(node.kill)
+            for node in one, own:
+                self.on(node, "bootstrap", "--yes")
+                until(node.leads, "a cluster of one")
+            ip, _, port = one.address.rpartition(":")
+            for name, address, why in (
+                (own.name, own.address, "not a member of this cluster"),
+                ("s9", misnamed.address, "it is called s3"),
+                ("s9", f"{ip}:0{port}", "this is the server that asks"),
+            ):
+                with self.subTest(why):
+                    self.assertRegex(self.on(one, "add", name, address, expected=1), f"{why}.* has not been added")
+                    self.assertEqual([server["id"] for server in self.peers(one)["servers"]], ["s1"])
+            self.assertEqual(one.apply("set still 1"), "ok")
+
+    def test_a_data_directory_that_has_gone_is_told_and_not_let_go(self):
+        node = Ours("s1", self.directory)
+        node.start()
+        self.addCleanup(node.kill)
+        self.on(node, "bootstrap", "--yes")
+        until(node.leads, "a cluster of one")
+        (lock,) = pathlib.Path(self.directory).rglob("lock")
+        away = lock.parent.rename(lock.parent.with_name("away"))
+        node.server.wait_for_line("plugin.raft: not well: .*data directory .*No such file")
+        self.assertIn("put it back", command("plugin", "swap", "raft", "--socket", node.server.socket, expected=1))
+        self.assertEqual(node.apply("set still 1"), "ok")
+        away.rename(lock.parent)
+        node.server.wait_for_line("plugin.raft: well again")
 
     def test_without_raft_it_says_so(self):
         with Server() as server:

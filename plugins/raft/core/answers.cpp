@@ -33,6 +33,15 @@ std::string_view sender_of(const AnswerBody& answer) {
       answer);
 }
 
+/// Of what a peer has said, which may be anything.
+std::string printable(std::string_view said) {
+  constexpr std::size_t kMost = 256;
+  std::string text{said.substr(0, kMost)};
+  std::ranges::replace_if(
+      text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return text;
+}
+
 /// True if `answer` is of the type that `message` asks for.
 bool fits(const Message& message, const AnswerBody& answer) {
   if (std::holds_alternative<Heartbeat>(message) || std::holds_alternative<Replicate>(message)) {
@@ -67,7 +76,7 @@ void Core::answered(SendId id, const AnswerBody& answer, std::string_view error,
   const bool does_not_know =
       std::holds_alternative<PreVoteRequest>(asked) && error == raftwire::kUnexpectedCommand;
   if (halted_ || (!does_not_know && (!error.empty() || !fits(asked, answer)))) {
-    return failed(id, now);
+    return failed(id, now, error);
   }
 
   const auto sent = std::move(outstanding_.extract(at).mapped());
@@ -93,6 +102,13 @@ void Core::peer_answered(const Outstanding& sent, const AnswerBody& answer, Time
   if (at == peers_.end()) return;
   auto& peer = at->second;
   peer.last_contact = now;
+  peer.heard = true;
+  if (!std::holds_alternative<Heartbeat>(sent.message)) {
+    const auto called = sender_of(answer);
+    peer.trouble.clear();
+    if (!called.empty() && called != sent.server)
+      peer.trouble = "it is called " + printable(called);
+  }
 
   bool success = true;
   if (const auto* entries = std::get_if<AppendEntriesAnswer>(&answer)) {
@@ -123,7 +139,7 @@ void Core::peer_answered(const Outstanding& sent, const AnswerBody& answer, Time
   advance_transfer(now);
 }
 
-void Core::failed(SendId id, Time now) {
+void Core::failed(SendId id, Time now, std::string_view why) {
   now_ = now;
   const auto at = outstanding_.find(id);
   BOOST_ASSERT(at != outstanding_.end());
@@ -139,6 +155,7 @@ void Core::failed(SendId id, Time now) {
   } else if (
       std::holds_alternative<Replicate>(sent.message) ||
       std::holds_alternative<SendSnapshot>(sent.message)) {
+    if (!why.empty()) peer->second.trouble = printable(why);
     replication_failed(peer->second, sent, now);
   }
 }

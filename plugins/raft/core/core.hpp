@@ -67,7 +67,8 @@ public:
   void answered(SendId send, const AnswerBody& answer, std::string_view error, Time now);
 
   /// There will be no answer: not dialled, cut or too late. The request may have been executed.
-  void failed(SendId send, Time now);
+  /// `why` is a clause for operators, where one is known.
+  void failed(SendId send, Time now, std::string_view why = {});
 
   /// failed() for all that has no answer yet.
   void failed_all(Time now);
@@ -135,6 +136,9 @@ public:
   [[nodiscard]] const SnapshotMeta& snapshot() const noexcept { return snapshot_; }
 
   [[nodiscard]] const Configurations& configurations() const noexcept { return configurations_; }
+
+  /// Of a leader, by their ids.
+  [[nodiscard]] const std::map<std::string, Progress>& peers() const noexcept { return peers_; }
 
   [[nodiscard]] bool halted() const noexcept { return halted_; }
 

@@ -30,7 +30,9 @@ struct Progress {
   Time heartbeat_due{};
   std::uint32_t heartbeat_failures = 0;
 
-  Time last_contact{};
+  Time last_contact{}; ///< or when it became a member, unless `heard`
+  bool heard = false;
+  std::string trouble; ///< why it has not taken the last entries or snapshot, for operators
   std::uint64_t confirmed_round = 0; ///< it accepted our leadership in a request of that round
 
   /// Not 0: no member any more; sent to until it has that entry.

@@ -47,6 +47,7 @@ std::optional<std::string_view> Core::refusal(const raftwire::Request& message) 
   if (halted_) return "the disk has failed";
   const auto& from = std::visit([](const auto& m) { return m.header; }, message);
   if (!from.supported()) return raftwire::kUnsupportedVersion;
+  if (from.id == settings_.id) return "this is the server that asks, or has its name";
   const auto term = std::visit([](const auto& m) { return term_of(m); }, message);
   if (term > ballot_.term && term - ballot_.term > kTermJumpMax) return "term out of range";
 

@@ -220,7 +220,7 @@ void Node::answered(const std::vector<Outcoming>& answers) {
   turn([&](Core& core, Time time, Effects&) {
     for (const auto& one : answers) {
       if (one.failed) {
-        core.failed(one.send, time);
+        core.failed(one.send, time, one.error);
       } else {
         core.answered(one.send, one.answer, one.error, time);
       }
@@ -394,6 +394,12 @@ void Node::recover() {
     if (!core_) throw Failure{SY_AGAIN, "the plugin is not active"};
     if (core_->role() == Role::Leader) {
       throw Failure{SY_INVALID, "this server leads its cluster: there is nothing to recover"};
+    }
+    if (!leader_.address.empty()) {
+      throw Failure{
+          SY_INVALID,
+          "this server follows " + leader_.address +
+              ", and there would be two clusters: stop that one first if it is to be left behind"};
     }
     if (core_->log().last_index() == 0) {
       throw Failure{SY_INVALID, "this server has nothing that could be recovered; see bootstrap"};

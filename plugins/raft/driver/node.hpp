@@ -153,6 +153,17 @@ public:
   void durable(std::uint64_t index);
   sy_status state(sy_raft_tell tell, void* context);
 
+  /// What a leader knows of another server.
+  struct Follower {
+    std::string id;
+    std::uint64_t match; ///< the last entry that is durable there
+    bool answers;        ///< it has, within a heartbeat_timeout
+    std::string trouble; ///< as Progress
+  };
+
+  /// Nothing when this server does not lead.
+  [[nodiscard]] std::optional<std::vector<Follower>> followers();
+
   /// They end() and begin(). Throw Failure. [a thread of the plugin, while nobody else does either]
   void bootstrap(const raftwire::Configuration& founders);
   void recover();

@@ -126,6 +126,17 @@ sy_status Node::state(sy_raft_tell tell, void* context) {
   return SY_OK;
 }
 
+std::optional<std::vector<Node::Follower>> Node::followers() {
+  const std::lock_guard lock{mutex_};
+  if (!core_ || core_->role() != Role::Leader) return std::nullopt;
+  std::vector<Follower> all;
+  for (const auto& [id, peer] : core_->peers()) {
+    const bool answers = peer.heard && now() - peer.last_contact < settings_.core.heartbeat_timeout;
+    all.push_back({id, peer.match, answers, peer.trouble});
+  }
+  return all;
+}
+
 void Node::drain(std::function<void()> then) {
   struct Awaited {
     Node& node;

@@ -50,7 +50,7 @@ void Outbound::advance(Time now) {
   if (next_deadline() <= now) fail(SY_CLOSE_TIMED_OUT);
 }
 
-void Outbound::fail(sy_close_reason reason) {
+void Outbound::fail(sy_close_reason reason, std::string_view why) {
   ++generation_;
   if (connection_) connection_.close(reason);
   writing_ = waiting_ = false;
@@ -64,7 +64,7 @@ void Outbound::fail(sy_close_reason reason) {
   unsent_ = 0;
   std::vector<Outcoming> failed;
   for (const auto& request : lost)
-    failed.push_back({request.what.id, {}, {}, true});
+    failed.push_back({request.what.id, {}, why, true});
   if (!failed.empty()) all_.node->answered(failed); // which may push the next
 }
 
@@ -94,8 +94,9 @@ void Outbound::dialled(void* context, sy_status status, sy_connection* raw, cons
   if (status != SY_OK) {
     self.all_.metrics.dials_failed.add();
     const auto told = error != nullptr ? std::string{error->text} : std::string{};
-    self.all_.reached.tell(self.address_, told.empty() ? to_error_code(status).message() : told);
-    return self.fail(SY_CLOSE_INTERNAL);
+    const auto why = told.empty() ? to_error_code(status).message() : told;
+    self.all_.reached.tell(self.address_, why);
+    return self.fail(SY_CLOSE_INTERNAL, why);
   }
   self.all_.reached.tell(self.address_, {});
   if (self.requests_.empty()) return connection.close(SY_CLOSE_FINISHED);

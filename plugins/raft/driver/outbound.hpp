@@ -25,8 +25,9 @@ public:
 
   void push(Outgoing request);
 
-  /// Everything that has been asked for fails, and the connection is closed.
-  void fail(sy_close_reason reason);
+  /// Everything that has been asked for fails, and the connection is closed. `why` is for
+  /// operators.
+  void fail(sy_close_reason reason, std::string_view why = {});
 
   /// Fails when the oldest request is overdue.
   void advance(Time now);

@@ -1,0 +1,93 @@
+#include "members.hpp"
+
+#include "server_answer.hpp"
+
+#include <host/json/member.hpp>
+
+#include <boost/json/array.hpp>
+
+#include <utility>
+
+namespace switchyard::host {
+
+namespace json = boost::json;
+
+namespace {
+
+void add_followers(json::object& peers, const json::object& told) {
+  auto* servers = peers["servers"].if_array();
+  const auto* followers = told.if_contains("followers");
+  if (servers == nullptr || followers == nullptr || !followers->is_array()) return;
+  for (const auto& follower : followers->get_array()) {
+    for (auto& server : *servers) {
+      if (!server.is_object() || !follower.is_object()) continue;
+      if (text(server.get_object(), "id") != text(follower.get_object(), "id")) continue;
+      server.get_object().insert(follower.get_object().begin(), follower.get_object().end());
+    }
+  }
+}
+
+Member member_of(const json::object& server) {
+  const auto yes = [&](std::string_view key) {
+    const auto* value = server.if_contains(key);
+    return value != nullptr && *value == true;
+  };
+  Member member{
+      text(server, "id"), text(server, "address"), yes("voter"), yes("leader"), {}, 0, {}};
+  if (server.contains("answers")) member.answers = yes("answers");
+  json::error_code none;
+  if (const auto* match = server.if_contains("match"))
+    member.match = match->to_number<std::uint64_t>(none);
+  member.trouble = text(server, "trouble");
+  return member;
+}
+
+} // namespace
+
+ExitCode
+with_peers(const Target& target, const std::function<ExitCode(const json::object&)>& show) {
+  return with_answer(target, {{"command", "cluster.peers"}}, [&](json::object peers) {
+    return with_any_answer(target, {{"command", "raft.followers"}}, [&](const json::object& told) {
+      add_followers(peers, told);
+      return show(peers);
+    });
+  });
+}
+
+std::vector<Member> members_in(const json::object& peers) {
+  std::vector<Member> members;
+  const auto* servers = peers.if_contains("servers");
+  if (servers == nullptr || !servers->is_array()) return members;
+  for (const auto& server : servers->get_array()) {
+    if (server.is_object()) members.push_back(member_of(server.get_object()));
+  }
+  return members;
+}
+
+std::optional<Member> member_in(const json::object& peers, std::string_view id) {
+  for (auto& member : members_in(peers)) {
+    if (member.id == id) return std::move(member);
+  }
+  return std::nullopt;
+}
+
+std::string lost_without(const std::vector<Member>& members, std::string_view id) {
+  std::size_t voters = 0;
+  std::size_t following = 0;
+  std::string absent;
+  for (const auto& member : members) {
+    if (!member.voter || member.id == id) continue;
+    ++voters;
+    if (member.follows()) {
+      ++following;
+    } else {
+      absent += (absent.empty() ? "" : ", ") + member.id;
+    }
+  }
+  if (absent.empty() || 2 * following > voters) return {};
+  return "without " + std::string{id} + " the cluster would stand still, with " +
+         std::to_string(following) + " of " + std::to_string(voters) +
+         " voters. First bring back, or remove, who is missing: " + absent;
+}
+
+} // namespace switchyard::host
