@@ -16,7 +16,6 @@
 
 #include <chrono>
 #include <cstdio>
-#include <optional>
 #include <thread>
 
 namespace switchyard::host {
@@ -114,26 +113,25 @@ catch_up(const Target& target, const std::string& id, std::uint64_t index, std::
   auto followed = begun;
   auto told = begun;
   for (;; std::this_thread::sleep_for(kLook)) {
-    std::optional<Member> member;
-    const auto asked = with_peers(target, [&](const json::object& peers) {
-      if (text(peers, "role") == "leader") member = member_in(peers, id);
+    Member member;
+    const auto asked = with_any_peers(target, [&](const json::object& peers) {
+      member = member_in(peers, id).value_or(Member{});
       return kDone;
     });
     if (asked != kDone) return asked;
-    if (!member) {
-      const auto sentence = "the cluster has changed while " + id + " was tried without a vote";
-      return report(target.output, kFailed, sentence + ": see \"switchyard cluster peers\"");
-    }
-    // A version of raft that says nothing of followers is trusted as it used to be.
-    if (!member->answers || (member->follows() && member->match >= index)) return kDone;
+    const bool follows = member.answers && member.follows();
+    if (follows && member.match >= index) return kDone;
     const auto now = Clock::now();
-    if (member->follows()) followed = now;
-    if (now - followed > kOutOfStep) why = standing(*member);
+    if (follows) followed = now;
+    if (now - followed > kOutOfStep) {
+      why = member.answers ? standing(member)
+                           : "this server leads no more, or has a version of raft that cannot tell";
+    }
     if (now - begun > kCatchingUp) why = "too slow: add it with --nonvoter, and later without";
     if (!why.empty()) return kDone;
     if (now - told < kTell || target.output != Output::Text) continue;
     told = now;
-    const auto has = id + " has " + std::to_string(member->match) + " of " + std::to_string(index);
+    const auto has = id + " has " + std::to_string(member.match) + " of " + std::to_string(index);
     std::fprintf(stderr, "%s entries\n", has.c_str());
   }
 }
@@ -149,13 +147,14 @@ ExitCode try_without_vote(const Target& target, const ClusterOrder& order, bool 
     return report(
         target.output,
         kFailed,
-        order.id + " does not follow (" + why + ") and " +
+        order.id + " is not known to follow (" + why + ") and " +
             (removed.empty() ? "is a member without a vote" : "has not been added") +
             ". A server that joins has that name as its node, bootstrap = false, empty data "
             "directories, and a certificate of this cluster's CA where there is TLS");
   };
   if (is_member) return refuse({});
-  return with_any_answer(target, {{"command", "cluster.remove"}, {"id", order.id}}, refuse);
+  return with_any_answer(
+      target, {{"command", "cluster.remove"}, {"id", order.id}}, kOutOfStep, refuse);
 }
 
 } // namespace

@@ -6,6 +6,7 @@
 
 #include <boost/json/array.hpp>
 
+#include <chrono>
 #include <utility>
 
 namespace switchyard::host {
@@ -13,6 +14,9 @@ namespace switchyard::host {
 namespace json = boost::json;
 
 namespace {
+
+// The answer comes by a loop, which may be stuck: the rest is shown then.
+constexpr std::chrono::seconds kPatience{3};
 
 void add_followers(json::object& peers, const json::object& told) {
   auto* servers = peers["servers"].if_array();
@@ -25,6 +29,17 @@ void add_followers(json::object& peers, const json::object& told) {
       server.get_object().insert(follower.get_object().begin(), follower.get_object().end());
     }
   }
+}
+
+ShowPeers with_followers(const Target& target, const ShowPeers& show) {
+  return [&target, &show](json::object peers) {
+    if (text(peers, "role") != "leader") return show(peers);
+    const auto told = [&](const json::object& followers) {
+      add_followers(peers, followers);
+      return show(peers);
+    };
+    return with_any_answer(target, {{"command", "raft.followers"}}, kPatience, told);
+  };
 }
 
 Member member_of(const json::object& server) {
@@ -44,14 +59,13 @@ Member member_of(const json::object& server) {
 
 } // namespace
 
-ExitCode
-with_peers(const Target& target, const std::function<ExitCode(const json::object&)>& show) {
-  return with_answer(target, {{"command", "cluster.peers"}}, [&](json::object peers) {
-    return with_any_answer(target, {{"command", "raft.followers"}}, [&](const json::object& told) {
-      add_followers(peers, told);
-      return show(peers);
-    });
-  });
+ExitCode with_peers(const Target& target, const ShowPeers& show) {
+  return with_answer(target, {{"command", "cluster.peers"}}, with_followers(target, show));
+}
+
+ExitCode with_any_peers(const Target& target, const ShowPeers& show) {
+  return with_any_answer(
+      target, {{"command", "cluster.peers"}}, kPatience, with_followers(target, show));
 }
 
 std::vector<Member> members_in(const json::object& peers) {

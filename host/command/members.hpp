@@ -29,10 +29,14 @@ struct Member {
   [[nodiscard]] bool follows() const { return answers.value_or(true) && trouble.empty(); }
 };
 
+using ShowPeers = std::function<ExitCode(const boost::json::object& peers)>;
+
 /// Gives `show` the answer to `cluster.peers`, in which a leader's servers have what
 /// `raft.followers` says of them too. As with_answer().
-[[nodiscard]] ExitCode
-with_peers(const Target& target, const std::function<ExitCode(const boost::json::object&)>& show);
+[[nodiscard]] ExitCode with_peers(const Target& target, const ShowPeers& show);
+
+/// The same as with_any_answer(): raft may be swapped just now.
+[[nodiscard]] ExitCode with_any_peers(const Target& target, const ShowPeers& show);
 
 [[nodiscard]] std::vector<Member> members_in(const boost::json::object& peers);
 [[nodiscard]] std::optional<Member>

@@ -58,11 +58,15 @@ ExitCode with_answer(
       target, [&](const std::string& socket) { return ask(socket, request); }, show, offline);
 }
 
-ExitCode
-with_any_answer(const Target& target, const boost::json::object& request, const Show& show) {
+ExitCode with_any_answer(
+    const Target& target,
+    const boost::json::object& request,
+    std::chrono::milliseconds patience,
+    const Show& show) {
   const auto ask_it = [&](const std::string& socket) -> Answer {
-    auto answer = ask(socket, request);
-    if (!answer && answer.error().kind == ControlFailure::Kind::Refused)
+    auto answer = ask(socket, request, patience);
+    using enum ControlFailure::Kind;
+    if (!answer && (answer.error().kind == Refused || answer.error().kind == Silent))
       return boost::json::object{};
     return answer;
   };

@@ -4,6 +4,7 @@
 #include <host/config/parse.hpp>
 #include <host/control/client.hpp>
 
+#include <chrono>
 #include <functional>
 
 namespace switchyard::host {
@@ -17,10 +18,12 @@ namespace switchyard::host {
     const std::function<ExitCode(const boost::json::object& answer)>& show,
     const std::function<ExitCode(const Config& config, const std::string& why)>& offline = {});
 
-/// The same for what a server need not know: a refusal is shown as an empty object.
+/// The same for what a server need not know: a refusal, or no answer within `patience`, is shown
+/// as an empty object.
 [[nodiscard]] ExitCode with_any_answer(
     const Target& target,
     const boost::json::object& request,
+    std::chrono::milliseconds patience,
     const std::function<ExitCode(const boost::json::object& answer)>& show);
 
 /// with_answer() for a command whose answer comes in several lines; each but the answer goes to

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """`switchyard cluster …` on servers of ours: what it shows, what it asks before, what it changes."""
 
+import concurrent.futures
 import contextlib
 import json
 import pathlib
 import re
+import socket
 import tempfile
 import unittest
 
@@ -78,7 +80,7 @@ class ClusterCommand(unittest.TestCase):
             self.assertIn("already", self.on(one, "bootstrap", "--yes", expected=1))
             self.assertEqual(one.apply("set kept 1"), "ok")
 
-            two.start()
+            two.start(heartbeat_timeout="4s", election_timeout="4s")  # it knows its leader through a stall
             self.on(one, "add", two.name, two.address)
             until(lambda: two.sum() == one.sum(), "the same")
             self.assertIn("leads", self.on(one, "recover", "--yes", expected=1))
@@ -125,6 +127,19 @@ class ClusterCommand(unittest.TestCase):
                     self.assertRegex(self.on(one, "add", name, address, expected=1), f"{why}.* has not been added")
                     self.assertEqual([server["id"] for server in self.peers(one)["servers"]], ["s1"])
             self.assertEqual(one.apply("set still 1"), "ok")
+
+    def test_no_swap_of_raft_lets_a_silent_one_through(self):
+        one = Ours("s1", self.directory).start(swap={"pause": "10s"})
+        self.addCleanup(one.kill)
+        self.on(one, "bootstrap", "--yes")
+        until(one.leads, "a cluster of one")
+        with socket.create_server(("127.0.0.1", 0)) as silent, concurrent.futures.ThreadPoolExecutor() as beside:
+            adding = beside.submit(self.on, one, "add", "s2", "{}:{}".format(*silent.getsockname()), expected=1)
+            until(lambda: len(self.peers(one)["servers"]) == 2, "it is tried")
+            while not adding.done():
+                command("plugin", "swap", "raft", "--socket", one.server.socket)
+        self.assertIn("not known to follow", adding.result())
+        self.assertEqual([server["id"] for server in self.peers(one)["servers"] if server["voter"]], ["s1"])
 
     def test_a_data_directory_that_has_gone_is_told_and_not_let_go(self):
         node = Ours("s1", self.directory)

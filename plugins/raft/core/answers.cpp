@@ -103,12 +103,11 @@ void Core::peer_answered(const Outstanding& sent, const AnswerBody& answer, Time
   auto& peer = at->second;
   peer.last_contact = now;
   peer.heard = true;
-  if (!std::holds_alternative<Heartbeat>(sent.message)) {
-    const auto called = sender_of(answer);
+  // One that is back may answer nothing but heartbeats for as long as a snapshot takes.
+  if (!std::holds_alternative<Heartbeat>(sent.message) || peer.heartbeat_failures > 0)
     peer.trouble.clear();
-    if (!called.empty() && called != sent.server)
-      peer.trouble = "it is called " + printable(called);
-  }
+  if (const auto called = sender_of(answer); !called.empty() && called != sent.server)
+    peer.trouble = "it is called " + printable(called);
 
   bool success = true;
   if (const auto* entries = std::get_if<AppendEntriesAnswer>(&answer)) {

@@ -90,7 +90,7 @@ void Node::warn_of_address() const {
       SY_LOG_WARN,
       "the cluster knows this server at " + known->address + ", but while it leads it names " +
           own.address + ": correct address, or \"switchyard cluster add " + own.id + ' ' +
-          own.address + (known->voter() ? "\"" : " --nonvoter\""));
+          own.address + (known->voter() ? "" : " --nonvoter") + " --yes\"");
 }
 
 void Node::work() {
