@@ -6,12 +6,13 @@
 namespace switchyard::host {
 
 OrRefusal<void> ControlApi::call(const char* function, std::function<sy_status(sy_error*)> body) {
+  if (!health_overdue()) return call_(function, std::move(body));
+  return refuse(RefusalCode::CallHung, call_.plugin, {"health()", duration_text(call_.limit)});
+}
+
+bool ControlApi::health_overdue() {
   call_.control.settle();
-  if (asked_) {
-    auto earlier = asked_->outcome();
-    if (!earlier && earlier.error().code == RefusalCode::CallHung) return earlier;
-  }
-  return call_(function, std::move(body));
+  return asked_ && !asked_->has_ended();
 }
 
 OrRefusal<void> ControlApi::init(const sy_host& host, std::string config) {

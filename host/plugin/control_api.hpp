@@ -32,8 +32,11 @@ public:
   [[nodiscard]] OrRefusal<void> health();
 
   /// health() without waiting, unless the control thread has work or an answer is still to be
-  /// taken. While it is overdue every other call is refused as CallHung.
+  /// taken. While it is overdue the other functions here are refused as CallHung.
   void ask_for_health();
+
+  /// Waits until the control thread is free, of whatever plugin; whether that answer is overdue.
+  [[nodiscard]] bool health_overdue();
 
   /// Its answer, once; nothing while it is within its limit, and CallHung as long as it is overdue.
   [[nodiscard]] std::optional<OrRefusal<void>> take_health();

@@ -580,6 +580,10 @@ void Instance::hear_of_health() {
   *well ? s.log(SY_LOG_INFO, "well again") : s.log(SY_LOG_ERROR, "not well: " + s.unwell);
 }
 
+bool Instance::settle_health() {
+  return !state_->plugin || !state_->plugin->health_overdue();
+}
+
 std::string_view Instance::unwell() const noexcept {
   return state_->state == PluginState::Serving ? state_->unwell : std::string_view{};
 }

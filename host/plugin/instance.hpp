@@ -195,6 +195,10 @@ public:
   void ask_for_health();
   void hear_of_health();
 
+  /// Waits for such a question to any plugin, within its limit: before something that is timed
+  /// itself. False when this one has still not answered.
+  bool settle_health();
+
   /// Its sentence while it is Serving and has last said that it is not well, or says nothing.
   [[nodiscard]] std::string_view unwell() const noexcept;
 

@@ -255,6 +255,10 @@ constexpr std::array kSentences{
         "is exclusive, and generation {}, which was given up, may still be at work: restart the "
         "server"},
     Sentence{
+        ExclusiveLate,
+        "is exclusive, and generation {} cannot hand over while its health() has not returned: try "
+        "again later, or restart the server"},
+    Sentence{
         StateUnreadable,
         "hands over in no format that version {} reads (it writes {}): swap to a version between "
         "them first"},

@@ -104,6 +104,7 @@ enum class RefusalCode : std::uint8_t {
   ExclusiveDiffers,
   ExclusiveOther,
   ExclusiveGivenUp,
+  ExclusiveLate,
   StateUnreadable,
   PauseTooLong,
   NotGoneOn,

@@ -10,7 +10,8 @@ class PluginSet;
 /// they say is Instance::unwell(). Main thread.
 class HealthWatch {
 public:
-  /// Takes the answer that has come since the last look, and asks the next plugin.
+  /// Takes the answer that has come since the last look, and asks the next plugin, unless a new
+  /// generation is coming up.
   void look(const PluginSet& plugins);
 
 private:

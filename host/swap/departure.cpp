@@ -36,6 +36,7 @@ public:
         look_{context} {}
 
   void begin(const std::shared_ptr<net::io_context>& context) {
+    generation_.settle_health();
     const auto deadline = std::chrono::steady_clock::now() + limits_.drain_timeout;
     deadline_.expires_at(deadline);
     deadline_.async_wait([self = shared_from_this()](boost::system::error_code cancelled) {

@@ -46,6 +46,8 @@ OrRefusal<void> HandOver::forward() {
   auto& before = plugin_.serving();
   auto& fresh = *plugin_.candidate();
   if (before.state() != PluginState::Serving) return fresh.activate();
+  if (!before.settle_health())
+    return refuse(ExclusiveLate, plugin_.name(), {std::to_string(before.generation())});
   begun_ = Clock::now();
   auto state = before.quiesce(*format(before, fresh));
   if (!state) {

@@ -65,13 +65,13 @@ class Exclusive(unittest.TestCase):
         with other.open("ab") as end:
             end.write(b"\0")  # behind all that is loaded
 
-    def server(self, **swap):
+    def server(self, version="good", **swap):
         return Server(
             limits={"control_timeout": "4s", "probe_timeout": "4s"},
             swap={"window": "60s", "pause": "10s", "trial_timeout": "1s", **swap},
             plugins={
                 "exclusive": {
-                    "library": self.directory / "exclusive_good.so",
+                    "library": self.directory / f"exclusive_{version}.so",
                     "config": {"file": self.directory / "counter"},
                 }
             },
@@ -153,6 +153,14 @@ class Exclusive(unittest.TestCase):
             finally:
                 numbers = counting.end()
             self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
+
+    def test_one_whose_health_is_overdue_keeps_what_it_has(self):
+        with self.server("hang_in_health") as server:
+            server.wait_for_line("plugin.exclusive: not well: ")
+            self.assertIn("try again later", self.swap(server, "good", expected=1))
+            with wire.dial(server.address) as connection:
+                wire.send(connection, bytes([EXCLUSIVE]))
+                self.assertEqual(int(wire.read_to_end(connection)), 1)
 
     def test_is_spoken_with_once_it_has_taken_over(self):
         with self.server() as server:
