@@ -20,6 +20,13 @@ namespace switchyard {
 /// thread. What a handler throws fails its call as internal and is logged.
 class GrpcMethods {
 public:
+  /// Unary and server-streaming methods refuse a request of more than `request_max` bytes as
+  /// RESOURCE_EXHAUSTED, undecoded: decoded it may be thirty times as large, and a coroutine keeps
+  /// it.
+  explicit GrpcMethods(std::size_t request_max) : request_max_{request_max} {}
+
+  GrpcMethods() = default;
+
   /// `handler` is one of
   ///
   ///     GrpcResult<Reply>       (GrpcCall& call, const Request& request)   // answers at once
@@ -73,6 +80,7 @@ private:
     std::string name;
     Run run;
     sy_grpc_method entry;
+    std::size_t request_max = 0;
     const Host* host = nullptr;
   };
 
@@ -83,6 +91,7 @@ private:
     auto& method = *methods_.emplace_back(std::make_unique<Method>());
     method.name = std::move(name);
     method.run = std::move(run);
+    method.request_max = request_max_;
     method.entry = {
         sizeof method.entry,
         kind,
@@ -90,7 +99,10 @@ private:
         &method,
         [](void* context, sy_grpc_call* call, sy_bytes message) {
           const auto& self = *static_cast<const Method*>(context);
-          self.run(*self.host, call, message);
+          if (message.size <= self.request_max) return self.run(*self.host, call, message);
+          constexpr std::string_view kLarge = "the request is larger than this service takes";
+          const sy_grpc_status status{sizeof status, SY_GRPC_RESOURCE_EXHAUSTED, to_c(kLarge), {}};
+          call->api->finish(call, &status, {}, {});
         }};
     return *this;
   }
@@ -167,6 +179,7 @@ private:
     }
   };
 
+  std::size_t request_max_ = SIZE_MAX;
   std::vector<std::unique_ptr<Method>> methods_;
 };
 
