@@ -16,6 +16,9 @@ using hashicorp::consul::internal::peerstream::ExchangeSecretRequest;
 using hashicorp::consul::internal::peerstream::ExchangeSecretResponse;
 using peerstream::Message;
 
+// Of what anybody may send: a few ids. Decoded, a message may be thirty times as large.
+constexpr std::size_t kUnprovenMax = 4096;
+
 /// A stream secret for the one that came with the token, which is good for nothing afterwards.
 Task<GrpcResult<ExchangeSecretResponse>>
 exchange_secret(Server& server, ExchangeSecretRequest request) {
@@ -54,9 +57,13 @@ struct Opening {
 };
 
 Task<> hear(Server& server, GrpcCall& call, std::shared_ptr<Opening> opening) {
-  auto message = co_await call.receive<Message>();
+  std::optional<Message> message;
+  if (auto bytes = co_await call.receive<std::string>()) {
+    if (bytes->size() > kUnprovenMax) bytes->clear(); // and so it is no Open
+    if (!message.emplace().ParseFromString(*bytes)) message.reset();
+  }
   co_await server.worker().turn();
-  if (message) opening->message = std::move(*message);
+  opening->message = std::move(message);
   opening->over.give();
 }
 
@@ -122,7 +129,7 @@ stream_resources(Server& server, Sessions& sessions, Upkeep& upkeep, GrpcCall& c
 } // namespace
 
 GrpcService peer_stream(Server& server, Sessions& sessions, Upkeep& upkeep) {
-  GrpcMethods methods;
+  GrpcMethods methods{kUnprovenMax};
   methods.unary<ExchangeSecretRequest, ExchangeSecretResponse>(
       "ExchangeSecret", [&server](GrpcCall&, ExchangeSecretRequest request) {
         return exchange_secret(server, std::move(request));

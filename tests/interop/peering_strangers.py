@@ -142,6 +142,7 @@ class Accepted(Peered):
         self.assertEqual(self.open(PeerID="").hears("code"), INVALID)
         self.assertEqual(self.open(PeerID=NOBODY).hears("code"), INVALID)
         self.assertEqual(self.open(StreamSecretID="x").hears("code"), DENIED)
+        self.assertEqual(self.open(Remote={"Datacenter": "x" * 4096}).hears("code"), INVALID)  # is not even decoded
         first = self.open()
         self.assertEqual(first.requests(3), [("", each.removeprefix(URL)) for each in (SERVICES, NAMES, ROOTS)])
         self.assertEqual(self.open().hears("code"), UNKNOWN)  # there is one
