@@ -177,6 +177,10 @@ class Services(unittest.TestCase):
         self.assertTrue(late.next().NewSnapshotToFollow)
         self.assertGreater(late.snapshot()[1], index)
 
+    def test_no_subscription_keeps_a_long_request(self):
+        self.assertEqual(Events(self.internal, Key="k" * 4096).failure()[0], grpc.StatusCode.RESOURCE_EXHAUSTED)
+        self.assertEqual(Events(self.internal, Key="k" * 4000).snapshot()[0], [])
+
     def test_a_subscriber_is_told_of_a_restore(self):
         self.register()
         _, archive = backups.ask(self.founder["address"])

@@ -77,7 +77,7 @@ watch_servers(Server& server, Streams& streams, GrpcCall& call, WatchServersRequ
 } // namespace
 
 GrpcService server_discovery(Server& server, Streams& streams) {
-  GrpcMethods methods;
+  GrpcMethods methods{Streams::kRequestMax};
   methods.server_streaming<WatchServersRequest>(
       "WatchServers", [&server, &streams](GrpcCall& call, WatchServersRequest request) {
         return watch_servers(server, streams, call, std::move(request));

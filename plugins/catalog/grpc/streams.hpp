@@ -4,6 +4,7 @@
 #include <switchyard/signal.hpp>
 
 #include <atomic>
+#include <cstddef>
 #include <memory>
 #include <mutex>
 #include <unordered_map>
@@ -13,6 +14,9 @@ namespace switchyard::catalog {
 /// Calls of gRPC that last, each a coroutine that waits for changes. Any thread.
 class Streams {
 public:
+  /// Bytes of the request of one, which it keeps for as long; a few names.
+  static constexpr std::size_t kRequestMax = 4096;
+
   /// One of them; lives in its coroutine.
   class Stream {
   public:

@@ -3,6 +3,7 @@
 
 #include <consul/subscribe.pb.h>
 
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -42,14 +43,16 @@ std::optional<GrpcStatus> refusal(const Server& server, const SubscribeRequest& 
 }
 
 /// What the subscriber has to be told now, and whether `signal` is given when there is more: there
-/// may be already.
-std::pair<HealthView::Events, bool>
+/// may be already. Encoded, they are a tenth as large, and a subscriber may be slow.
+std::pair<std::deque<std::string>, bool>
 look(Server& server, HealthView& view, const std::shared_ptr<Signal>& signal, Lookout& lookout) {
   const auto machine = server.machine();
   if (!machine) return {};
   const auto state = machine->snapshot();
   Interest interest;
-  auto events = view.advance(*state, interest);
+  std::deque<std::string> events;
+  for (const auto& event : view.advance(*state, interest))
+    events.push_back(event.SerializeAsString());
   const auto waits = lookout.wait(
       server.watches(), std::move(interest), state->index(), [signal] { signal->give(); });
   return {std::move(events), waits};
@@ -70,9 +73,10 @@ subscribe_to(Server& server, Streams& streams, GrpcCall& call, SubscribeRequest 
     if (stream.over()) co_return stream.status();
     if (server.watches().replacements() != replacements)
       co_return GrpcStatus{SY_GRPC_ABORTED, kReplaced, {}};
-    const auto [events, waits] = look(server, view, stream.signal(), lookout);
-    for (const auto& event : events) {
-      if (co_await call.send(event)) co_return stream.status();
+    auto [events, waits] = look(server, view, stream.signal(), lookout);
+    for (; !events.empty(); events.pop_front()) {
+      if (stream.over()) co_return stream.status();
+      if (co_await call.send(events.front())) co_return stream.status();
     }
     if (waits) co_await *stream.signal();
   }
@@ -81,7 +85,7 @@ subscribe_to(Server& server, Streams& streams, GrpcCall& call, SubscribeRequest 
 } // namespace
 
 GrpcService subscription(Server& server, Streams& streams) {
-  GrpcMethods methods;
+  GrpcMethods methods{Streams::kRequestMax};
   methods.server_streaming<SubscribeRequest>(
       "Subscribe", [&server, &streams](GrpcCall& call, SubscribeRequest request) {
         return subscribe_to(server, streams, call, std::move(request));
