@@ -14,9 +14,12 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <optional>
 #include <thread>
+#include <utility>
 
 namespace switchyard::host {
 
@@ -99,39 +102,57 @@ json::object to_add(const ClusterOrder& order, bool voter) {
       {"command", "cluster.add"}, {"id", order.id}, {"address", order.address}, {"voter", voter}};
 }
 
-// Of a server that is to get a vote: how long it may take nothing, and how long for all of the log.
+// Of a server that is to get a vote: how long it may take nothing, how long nothing may be known of
+// it (the leader is busy with a swap, say), and how long it may take for all of the log.
 constexpr std::chrono::seconds kOutOfStep{5};
+constexpr std::chrono::seconds kUnknown{30};
 constexpr std::chrono::minutes kCatchingUp{10};
 constexpr std::chrono::milliseconds kLook{50};
 constexpr std::chrono::seconds kTell{2};
 
-/// Waits until the member `id` has the log up to `index`. `why`: a clause when it does not follow.
+constexpr const char* kSeePeers =
+    "may be a member without a vote: see \"switchyard cluster peers\"";
+
+/// Waits until the member `id` has the log up to `index`. `why`: a clause when it is known not to
+/// follow; what else goes wrong has been reported.
 ExitCode
 catch_up(const Target& target, const std::string& id, std::uint64_t index, std::string& why) {
   using Clock = std::chrono::steady_clock;
+  const auto give_up = [&](const std::string& clause) {
+    const auto sentence = id + " is not known to follow (" + clause + ") and " + kSeePeers;
+    return report(target.output, kFailed, sentence);
+  };
   const auto begun = Clock::now();
-  auto followed = begun;
+  auto known = begun;
   auto told = begun;
+  Clock::duration out_of_step{0};
   for (;; std::this_thread::sleep_for(kLook)) {
-    Member member;
+    std::optional<Member> member;
+    bool leads = false;
     const auto asked = with_any_peers(target, [&](const json::object& peers) {
-      member = member_in(peers, id).value_or(Member{});
+      member = member_in(peers, id);
+      leads = text(peers, "role") == "leader";
       return kDone;
     });
     if (asked != kDone) return asked;
-    const bool follows = member.answers && member.follows();
-    if (follows && member.match >= index) return kDone;
+    if (leads && !member) return report(target.output, kFailed, id + " has been removed meanwhile");
     const auto now = Clock::now();
-    if (follows) followed = now;
-    if (now - followed > kOutOfStep) {
-      why = member.answers ? standing(member)
-                           : "this server leads no more, or has a version of raft that cannot tell";
+    if (!member || !member->answers) {
+      if (now - known < kUnknown) continue;
+      return give_up("this server leads no more, or its raft does not say");
     }
-    if (now - begun > kCatchingUp) why = "too slow: add it with --nonvoter, and later without";
-    if (!why.empty()) return kDone;
+    if (member->follows() && member->match >= index) return kDone;
+    // A long wait for the answer says nothing of the time in between.
+    const auto step = std::min<Clock::duration>(now - std::exchange(known, now), kOutOfStep / 5);
+    out_of_step = member->follows() ? Clock::duration{0} : out_of_step + step;
+    if (out_of_step > kOutOfStep) {
+      why = standing(*member);
+      return kDone;
+    }
+    if (now - begun > kCatchingUp) return give_up("it does not catch up; ask again later");
     if (now - told < kTell || target.output != Output::Text) continue;
     told = now;
-    const auto has = id + " has " + std::to_string(member.match) + " of " + std::to_string(index);
+    const auto has = id + " has " + std::to_string(member->match) + " of " + std::to_string(index);
     std::fprintf(stderr, "%s entries\n", has.c_str());
   }
 }
@@ -148,7 +169,7 @@ ExitCode try_without_vote(const Target& target, const ClusterOrder& order, bool 
         target.output,
         kFailed,
         order.id + " is not known to follow (" + why + ") and " +
-            (removed.empty() ? "is a member without a vote" : "has not been added") +
+            (removed.empty() ? kSeePeers : "has not been added") +
             ". A server that joins has that name as its node, bootstrap = false, empty data "
             "directories, and a certificate of this cluster's CA where there is TLS");
   };
@@ -221,7 +242,8 @@ ExitCode cluster_remove(const Target& target, const ClusterOrder& order) {
       "before it joins again.";
   if (!meant(target.output, order.yes, warning, code)) return code;
   return with_peers(target, [&](const json::object& peers) {
-    const auto lost = lost_without(members_in(peers), order.id);
+    const auto leads = text(peers, "role") == "leader"; // else the call says who does
+    const auto lost = leads ? lost_without(members_in(peers), order.id) : std::string{};
     if (!lost.empty()) return report(target.output, kFailed, lost);
     return carry_out(
         target,

@@ -91,6 +91,8 @@ std::string lost_without(const std::vector<Member>& members, std::string_view id
   std::string absent;
   for (const auto& member : members) {
     if (!member.voter || member.id == id) continue;
+    if (!member.leader && !member.answers)
+      return "raft does not say whether " + member.id + " follows: try again";
     ++voters;
     if (member.follows()) {
       ++following;

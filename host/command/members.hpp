@@ -25,7 +25,7 @@ struct Member {
   std::uint64_t match = 0; ///< the last entry that it is known to have
   std::string trouble;     ///< why it takes no entries; empty: it does, or nothing is known
 
-  /// Not known to be otherwise.
+  /// True also where nothing is known.
   [[nodiscard]] bool follows() const { return answers.value_or(true) && trouble.empty(); }
 };
 
@@ -42,7 +42,8 @@ using ShowPeers = std::function<ExitCode(const boost::json::object& peers)>;
 [[nodiscard]] std::optional<Member>
 member_in(const boost::json::object& peers, std::string_view id);
 
-/// Why those who are left without `id` could commit nothing, not even that; empty: they could.
+/// Why those of a leader's `members` who are left without `id` could commit nothing, not even that,
+/// or why it is not known; empty: they could.
 [[nodiscard]] std::string lost_without(const std::vector<Member>& members, std::string_view id);
 
 } // namespace switchyard::host

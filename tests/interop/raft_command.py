@@ -135,7 +135,7 @@ class ClusterCommand(unittest.TestCase):
         until(one.leads, "a cluster of one")
         with socket.create_server(("127.0.0.1", 0)) as silent, concurrent.futures.ThreadPoolExecutor() as beside:
             adding = beside.submit(self.on, one, "add", "s2", "{}:{}".format(*silent.getsockname()), expected=1)
-            until(lambda: len(self.peers(one)["servers"]) == 2, "it is tried")
+            until(lambda: len((seen := self.peers(one))["servers"]) == 2 and seen["configuration"]["committed"], "it is tried")
             while not adding.done():
                 command("plugin", "swap", "raft", "--socket", one.server.socket)
         self.assertIn("not known to follow", adding.result())
