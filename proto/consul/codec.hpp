@@ -146,7 +146,7 @@ struct Codec<std::optional<Value>> {
   }
 };
 
-/// What elements of a list may take in memory for each byte that they came in, beside
+/// What the elements of all lists may take in memory for each byte that was read, beside
 /// Limits::list_bytes. Nil is one byte, and an element of a transaction more than two thousand.
 inline constexpr std::size_t kListFactor = 16;
 
@@ -158,10 +158,8 @@ struct Codec<std::vector<Element>> {
   static void read(msgpack::Reader& reader, std::vector<Element>& value) {
     value.clear();
     const auto elements = reader.array();
-    const auto begin = reader.size();
     for (std::uint32_t i = 0; i < elements && reader.progress() == msgpack::Progress::Good; ++i) {
-      if (i * sizeof(Element) > reader.list_bytes() + kListFactor * (reader.size() - begin))
-        return reader.refuse();
+      if (!reader.keep_element(sizeof(Element), kListFactor)) return;
       auto& element = value.emplace_back();
       if (!reader.nil()) Codec<Element>::read(reader, element);
     }

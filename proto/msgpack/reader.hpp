@@ -67,11 +67,14 @@ public:
   /// What is wrong. Only while progress() is Malformed.
   [[nodiscard]] Error error() const noexcept { return error_; }
 
-  /// Ends the reading with Error::TooLarge: what has been read would take too much.
-  void refuse() noexcept { fail(Error::TooLarge); }
-
-  /// Limits::list_bytes.
-  [[nodiscard]] std::size_t list_bytes() const noexcept { return list_bytes_; }
+  /// The next element of a list is to take `size` bytes in memory. False, and the reading ends with
+  /// Error::TooLarge, when those before it take more than Limits::list_bytes and `factor` for each
+  /// byte that was read.
+  [[nodiscard]] bool keep_element(std::size_t size, std::size_t factor) noexcept {
+    if (kept_ > list_bytes_ + factor * at_) fail(Error::TooLarge);
+    kept_ += size;
+    return progress_ == Progress::Good;
+  }
 
   /// Bytes taken so far.
   [[nodiscard]] std::size_t size() const noexcept { return at_; }
@@ -84,6 +87,7 @@ private:
 
   std::span<const std::byte> bytes_;
   std::size_t list_bytes_;
+  std::size_t kept_ = 0; ///< by elements of lists
   std::size_t at_ = 0;
   Progress progress_ = Progress::Good;
   Error error_ = Error::WrongType;

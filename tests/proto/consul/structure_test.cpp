@@ -187,6 +187,21 @@ TEST(ConsulStructure, RefusesWhatIsNone) {
   }
 }
 
+TEST(ConsulStructure, CountsWhatAllListsTakeTogether) {
+  const auto request = [](int operations) {
+    auto bytes = wire("81 a3 'Ops' " + hex(test::Bytes{static_cast<std::byte>(0x90 + operations)}));
+    const auto operation =
+        wire("81 a7 'Service' 81 a7 'Service' 81 a5 'Proxy' 81 a9 'Upstreams' dc 01 00");
+    while (operations-- > 0) {
+      bytes.insert(bytes.end(), operation.begin(), operation.end());
+      bytes.insert(bytes.end(), 256, std::byte{0xc0});
+    }
+    return decode<TxnRequest>(bytes, {.list_bytes = 512 * sizeof(Upstream)});
+  };
+  EXPECT_TRUE(request(1));
+  EXPECT_EQ(request(15).error(), msgpack::Error::TooLarge);
+}
+
 TEST(ConsulStructure, CopiesTimesOfTheLengthThatGoWrites) {
   const auto body = [](std::string_view time) {
     return wire(std::string{"81 ab 'StableSince' "}.append(time));
