@@ -184,9 +184,11 @@ ServiceConfigResponse resolve_service_config(
   }
   const auto config_of = [&](std::string_view upstream) -> Map<Object> {
     const auto* service = find(upstream);
-    auto protocol = service != nullptr && !service->protocol.empty()
-                        ? text_object(service->protocol)
-                        : protocol_of_all;
+    const bool own = service != nullptr && !service->protocol.empty();
+    constexpr std::size_t kNameMax = 256; // a longer one is no protocol, and each gets a copy
+    if ((own ? service->protocol.size() : protocol_of_all.bytes.size()) > kNameMax)
+      return std::nullopt;
+    auto protocol = own ? text_object(service->protocol) : protocol_of_all;
     if (protocol == Object{}) return std::nullopt; // nothing says one
     return std::map<std::string, Object, std::less<>>{{"protocol", std::move(protocol)}};
   };

@@ -14,6 +14,10 @@ constexpr std::string_view kNamespace = "default"; // the only one without Consu
 constexpr std::string_view kDatacenter = "dc1";    // stands for the own one, whatever its name
 constexpr std::size_t kDepthMax = 1000;            // of splitters behind each other
 
+// Routes times datacenters to fail over to are many. A target costs its name and so much more.
+constexpr std::size_t kWorkMax = 32U << 20;
+constexpr std::size_t kTargetWork = 64;
+
 const std::string& either(const std::string& first, const std::string& second) {
   return first.empty() ? second : first;
 }
@@ -75,6 +79,13 @@ private:
     return {};
   }
 
+  /// False once the chain has been too much work, or has another problem.
+  bool may_visit(const Target& target) {
+    work_ += kTargetWork + target.id().size();
+    if (work_ > kWorkMax) refuse("discovery chain " + bexpr::quote(service_) + " is too long");
+    return chain_.problem.empty();
+  }
+
   Node begin() {
     const auto* router = entries_.router(service_);
     if (router == nullptr) return behind({service_, {}});
@@ -126,7 +137,7 @@ private:
 
   Node resolve(Target target, bool for_failover) {
     std::vector<std::string> order;
-    while (chain_.problem.empty()) {
+    while (may_visit(target)) {
       auto node = "resolver:" + target.id();
       if (nodes_.contains(node)) return node;
       note_protocol(target.service);
@@ -173,6 +184,7 @@ private:
         to.datacenters && !to.datacenters->empty() ? *to.datacenters : std::vector<std::string>{""};
     for (const auto& datacenter : datacenters) {
       auto other = target.with(to.service, to.service_subset, to.name_space, datacenter);
+      if (!may_visit(other)) return;
       if (other.id() != target.id()) resolve(std::move(other), true);
     }
   }
@@ -230,6 +242,7 @@ private:
   const ChainEntries& entries_;
   std::string service_;
   Chain chain_;
+  std::size_t work_ = 0;
   std::map<Node, std::vector<Node>, std::less<>> nodes_;
   std::vector<Node> way_;
   std::set<Node, std::less<>> done_;

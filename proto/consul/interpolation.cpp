@@ -384,6 +384,7 @@ Result<Value> value_of(const Expression& expression, const Scope& scope) {
     const auto value = value_of(part, scope);
     if (!value) return value;
     text += text_of(*value);
+    if (text.size() > Interpolation::kTextMax) return NoInterpolation{"the text is too long"};
   }
   return Value{std::move(text)};
 }

@@ -2,6 +2,7 @@
 
 #include <boost/system/result.hpp>
 
+#include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>
@@ -28,11 +29,14 @@ struct Scope {
 /// (tests/vectors/prepared-query-template); README.md has the language. Immutable; any thread.
 class Interpolation {
 public:
+  static constexpr std::size_t kTextMax = 1U << 20; ///< bytes of what comes of one
+
   /// Fails with "parse error: syntax error".
   [[nodiscard]] static boost::system::result<Interpolation, NoInterpolation>
   parse(std::string_view text);
 
-  /// Fails for names that are not in `scope`, and for values that cannot be what is wanted of them.
+  /// Fails for names that are not in `scope`, and for values that cannot be what is wanted of them;
+  /// beyond kTextMax too.
   [[nodiscard]] boost::system::result<std::string, NoInterpolation>
   evaluate(const Scope& scope) const;
 

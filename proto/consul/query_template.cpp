@@ -7,6 +7,11 @@
 namespace switchyard::consul {
 namespace {
 
+// A template is tried by every server when it is applied, and again at each start: a few bytes of
+// it must not stand for gigabytes. RE2 takes the square of its groups, and each may be the name.
+constexpr int kGroupsMax = 100;
+constexpr std::size_t kNameMax = 4096;
+
 /// Calls `visit(path, text)` for each text of a query's Service in the order of Go's declaration,
 /// maps by their keys, until one returns a problem.
 template <class Visit>
@@ -100,6 +105,8 @@ QueryTemplate::compile(const PreparedQuery& query) {
   if (!options.regexp.empty()) {
     auto regexp = std::make_shared<const RE2>(options.regexp, RE2::Quiet);
     if (!regexp->ok()) return NoTemplate{go_words(*regexp)};
+    if (regexp->NumberOfCapturingGroups() > kGroupsMax)
+      return NoTemplate{"Bad Regexp: more than " + std::to_string(kGroupsMax) + " groups"};
     compiled.regexp_ = std::move(regexp);
   }
   const auto trial = compiled.render(query.name, "");
@@ -109,6 +116,8 @@ QueryTemplate::compile(const PreparedQuery& query) {
 
 boost::system::result<PreparedQuery, NoTemplate>
 QueryTemplate::render(std::string_view name, std::string_view segment) const {
+  if (name.size() > kNameMax || segment.size() > kNameMax)
+    return NoTemplate{"the name or the segment is too long for a template"};
   auto suffix = name;
   if (suffix.starts_with(query_.name)) suffix.remove_prefix(query_.name.size());
   const Scope scope{
@@ -119,6 +128,7 @@ QueryTemplate::render(std::string_view name, std::string_view segment) const {
            {"name.suffix", std::string{suffix}}},
       .matches = matches_of(regexp_.get(), name)};
   auto query = query_;
+  std::size_t size = 0;
   const auto evaluate = [&](const std::string& path,
                             std::string& text) -> std::optional<NoTemplate> {
     auto value = texts_.find(path)->second.evaluate(scope);
@@ -127,6 +137,8 @@ QueryTemplate::render(std::string_view name, std::string_view segment) const {
           "Bad evaluation for '" + text + "' in Service" + path + ": " + value.error().sentence};
     }
     text = std::move(*value);
+    size += text.size();
+    if (size > Interpolation::kTextMax) return NoTemplate{"the texts of Service are too long"};
     return std::nullopt;
   };
   if (auto problem = walk(query.service, evaluate)) return *problem;

@@ -254,7 +254,7 @@ void add_config_entries(Endpoints& endpoints) {
   endpoints.read<consul::DCSpecificRequest, consul::IndexedGenericConfigEntries>(
       "ConfigEntry.ListAll", Size::Large, list_all);
   endpoints.read<consul::ServiceConfigRequest, consul::ServiceConfigResponse>(
-      "ConfigEntry.ResolveServiceConfig", Size::Small, resolve_service_config);
+      "ConfigEntry.ResolveServiceConfig", Size::Large, resolve_service_config);
 }
 
 } // namespace switchyard::catalog

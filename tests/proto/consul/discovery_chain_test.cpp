@@ -62,6 +62,22 @@ TEST_F(DiscoveryChain, IsFollowedOnceHoweverManyWaysThereAre) {
       follow_chain(entries, "s0").problem.find("detected circular reference"), std::string::npos);
 }
 
+TEST_F(DiscoveryChain, IsRefusedWhenRoutesTimesDatacentersAreTooMany) {
+  auto& datacenters = resolvers["api"].failover.emplace()["*"].datacenters.emplace();
+  auto& routes = routers["web"].routes.emplace();
+  const auto grow_to = [&](std::size_t count) {
+    while (routes.size() < count) {
+      datacenters.push_back("dc" + std::to_string(routes.size()));
+      auto& to = routes.emplace_back().destination.emplace();
+      to.service = "api";
+      to.name_space = datacenters.back();
+    }
+    return follow_chain(entries, "web").problem;
+  };
+  EXPECT_EQ(grow_to(100), "");
+  EXPECT_EQ(grow_to(1000), R"(discovery chain "web" is too long)");
+}
+
 TEST_F(DiscoveryChain, EndsSomewhere) {
   for (int i = 0; i < 5000; ++i)
     split("s" + std::to_string(i), {"s" + std::to_string(i + 1)});

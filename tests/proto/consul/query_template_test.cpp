@@ -105,6 +105,35 @@ TEST(ConsulQueryTemplate, KnowsTheSegmentOfTheAgent) {
   EXPECT_EQ(compiled->render("web", "alpha")->service.service, "alpha-web");
 }
 
+TEST(ConsulQueryTemplate, MakesNothingHugeOfLittle) {
+  const auto problem = [](auto change) {
+    PreparedQuery query;
+    query.name = std::string(4096, 'n');
+    query.template_options.type = "name_prefix_match";
+    change(query);
+    const auto compiled = QueryTemplate::compile(query);
+    return compiled ? std::string{} : compiled.error().sentence;
+  };
+  const auto times = [](int count, const std::string& text) {
+    std::string all;
+    while (count-- > 0)
+      all += text;
+    return all;
+  };
+  const auto name = "${name.full}";
+  EXPECT_EQ(problem([&](auto& query) { query.service.service = times(256, name); }), "");
+  EXPECT_TRUE(problem([&](auto& query) {
+                query.service.service = times(257, name);
+              }).ends_with("the text is too long"));
+  EXPECT_EQ(
+      problem([&](auto& query) { query.service.tags.emplace(257, name); }),
+      "the texts of Service are too long");
+  EXPECT_EQ(
+      problem([&](auto& query) { query.template_options.regexp = times(101, "(n?)"); }),
+      "Bad Regexp: more than 100 groups");
+  EXPECT_NE(problem([](auto& query) { query.name += 'n'; }), "");
+}
+
 TEST(ConsulQueryTemplate, ExpressionsHaveABoundedDepth) {
   for (const std::string open : {"(", "-", "\"${", "match("}) {
     std::string text = "${";
