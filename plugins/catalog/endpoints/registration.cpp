@@ -3,12 +3,28 @@
 #include <plugins/catalog/state/checks.hpp>
 #include <plugins/catalog/state/refusal.hpp>
 #include <plugins/catalog/state/uuid.hpp>
+#include <proto/msgpack/reader.hpp>
 
 #include <string>
 #include <string_view>
 
 namespace switchyard::catalog {
 namespace {
+
+// Bytes of the name of a node in all checks of a request, each of which gets it.
+constexpr std::size_t kNamesMax = 64U << 20;
+
+/// Answers wrap it in a few more levels, and a server that passes one on reads msgpack::kDepthMax.
+void refuse_depth(const consul::Map<consul::Object>& config) {
+  constexpr msgpack::Limits kLimits{.depth_max = 48};
+  if (!config) return;
+  for (const auto& [key, value] : *config) {
+    msgpack::Reader reader{value.bytes, kLimits};
+    reader.skip();
+    if (reader.progress() == msgpack::Progress::Malformed)
+      throw Refusal{"a value of Config is nested more than 48 levels deep"};
+  }
+}
 
 void refuse_id(const std::string& id) {
   if (id.empty()) return;
@@ -43,6 +59,10 @@ void prepare(consul::NodeService& service) {
   }
   for (const std::string_view any : {"0.0.0.0", "::", "[::]"})
     if (service.address == any) throw Refusal{"Invalid service address"};
+  refuse_depth(service.proxy.config);
+  if (!service.proxy.upstreams) return;
+  for (const auto& upstream : *service.proxy.upstreams)
+    refuse_depth(upstream.config);
 }
 
 void prepare(consul::HealthCheck& check) {
@@ -62,6 +82,8 @@ void prepare(consul::RegisterRequest& request) {
     request.check.reset();
   }
   if (!request.checks) return;
+  if (request.node.size() * request.checks->size() > kNamesMax)
+    throw Refusal{"too many checks for a node with so long a name"};
   for (auto& check : *request.checks) {
     if (check.node.empty()) check.node = request.node;
     prepare(check);

@@ -5,6 +5,7 @@
 #include <plugins/catalog/machine/parts.hpp>
 #include <plugins/catalog/machine/peering_commands.hpp>
 #include <plugins/catalog/state/autopilot.hpp>
+#include <plugins/catalog/state/bounded.hpp>
 #include <plugins/catalog/state/checks.hpp>
 #include <plugins/catalog/state/config_entries.hpp>
 #include <plugins/catalog/state/connect_ca.hpp>
@@ -77,7 +78,8 @@ std::string text(std::string_view value) {
 
 std::string apply_register(const Context& context, consul::RegisterRequest& request) {
   take_over_peer(request);
-  at_peer(context.transaction, request.peer_name, [&](Transaction& transaction) {
+  Bounded bounded{context.transaction};
+  at_peer(bounded, request.peer_name, [&](Transaction& transaction) {
     register_all(transaction, context.index, request, context.delayed);
   });
   return nothing();

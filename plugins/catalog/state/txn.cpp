@@ -1,3 +1,4 @@
+#include <plugins/catalog/state/bounded.hpp>
 #include <plugins/catalog/state/checks.hpp>
 #include <plugins/catalog/state/imported.hpp>
 #include <plugins/catalog/state/intentions.hpp>
@@ -333,7 +334,8 @@ std::optional<consul::TxnResponse> apply(
     delays.emplace_back(key, delay);
   };
   transaction.mark();
-  auto response = Operations{transaction, &transaction, index, later}.run(operations);
+  Bounded bounded{transaction};
+  auto response = Operations{transaction, &bounded, index, later}.run(operations);
   if (response && response->errors) {
     transaction.undo();
     return response;

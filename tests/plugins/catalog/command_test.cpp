@@ -3,6 +3,7 @@
 #include <switchyard/failure.hpp>
 
 #include <plugins/catalog/endpoints/command.hpp>
+#include <plugins/catalog/endpoints/registration.hpp>
 #include <plugins/catalog/machine/apply.hpp>
 #include <plugins/catalog/state/autopilot.hpp>
 #include <plugins/catalog/state/connect_ca.hpp>
@@ -10,6 +11,7 @@
 #include <plugins/catalog/state/indexes.hpp>
 #include <plugins/catalog/state/intentions.hpp>
 #include <plugins/catalog/state/kvs.hpp>
+#include <plugins/catalog/state/refusal.hpp>
 #include <proto/consul/catalog.hpp>
 #include <proto/consul/kvs.hpp>
 #include <proto/consul/server.hpp>
@@ -67,6 +69,39 @@ TEST_F(Command, AnswersAsConsulsStateMachine) {
     EXPECT_EQ(Result{bytes}.refused(), refused) << op;
     EXPECT_EQ(Result{bytes}.content(), content) << op;
   }
+}
+
+TEST_F(Command, WritesNoGigabytesForTheTagsThatEachCheckGets) {
+  consul::RegisterRequest request;
+  request.node = "n";
+  request.service.emplace().id = "web";
+  request.service->service = "web";
+  request.service->tags.emplace(1, std::string(1U << 20, 't'));
+  for (auto& checks = request.checks.emplace(); checks.size() < 300;) {
+    auto& check = checks.emplace_back();
+    check.node = "n";
+    check.check_id = std::to_string(checks.size());
+    check.service_id = "web";
+  }
+  const auto bytes = apply_at(1, command(CommandType::Register, request));
+  EXPECT_THAT(std::string{Result{bytes}.content()}, testing::HasSubstr("more than 256 MiB"));
+  EXPECT_FALSE(Result{kvs_at(2, "set", "a")}.refused());
+}
+
+TEST_F(Command, TakesNoConfigThatAnswersCouldNotCarry) {
+  const auto refused = [](std::size_t depth) {
+    consul::NodeService service;
+    service.service = "web-proxy";
+    service.kind = "connect-proxy";
+    service.port = 1;
+    service.proxy.destination_service_name = "web";
+    auto& value = service.proxy.config.emplace()["deep"].bytes;
+    value.assign(depth, std::byte{0x91});
+    value.push_back(std::byte{1});
+    prepare(service);
+  };
+  EXPECT_NO_THROW(refused(48));
+  EXPECT_THROW(refused(49), Refusal);
 }
 
 TEST_F(Command, LeavesNothingBehindWhenItIsRefused) {
