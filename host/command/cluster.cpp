@@ -238,8 +238,7 @@ ExitCode cluster_remove(const Target& target, const ClusterOrder& order) {
       "This takes " + order.id +
       " out of the cluster. With fewer voters the cluster bears fewer failures: of 3 one may fail, "
       "of 2 none. The server itself goes on running, and must be emptied, and have bootstrap = "
-      "false, "
-      "before it joins again.";
+      "false, before it joins again.";
   if (!meant(target.output, order.yes, warning, code)) return code;
   return with_peers(target, [&](const json::object& peers) {
     const auto leads = text(peers, "role") == "leader"; // else the call says who does
