@@ -45,12 +45,6 @@ ControlThread::~ControlThread() {
   static_cast<void>(renew(kEndLimit));
 }
 
-bool ControlThread::run(std::chrono::milliseconds limit, std::function<void()> work) {
-  settle();
-  begin(limit, std::move(work));
-  return settle();
-}
-
 void ControlThread::begin(std::chrono::milliseconds limit, std::function<void()> work) {
   if (!desk_) {
     desk_ = std::make_shared<Desk>();

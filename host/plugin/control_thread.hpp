@@ -19,11 +19,8 @@ public:
   ControlThread(const ControlThread&) = delete;
   ControlThread& operator=(const ControlThread&) = delete;
 
-  /// Runs `work` on the thread and waits for it. False: it still runs after `limit`, so `work` owns
-  /// all that it uses. Not from the thread itself.
-  [[nodiscard]] bool run(std::chrono::milliseconds limit, std::function<void()> work);
-
-  /// The same without waiting; the thread is idle(). Whoever comes next waits for it first.
+  /// Begins `work` on the thread, which is idle(). It may still run after `limit`, so it owns all
+  /// that it uses. Not from the thread itself.
   void begin(std::chrono::milliseconds limit, std::function<void()> work);
 
   /// Waits for what has been begun, for the rest of its limit. False: it is given up.
@@ -33,7 +30,7 @@ public:
   [[nodiscard]] bool idle();
 
   /// Ends the thread, and with it everything thread_local that plugins have left on it; the next
-  /// run() starts another. False: a destructor of theirs still runs after `limit`, and the thread
+  /// begin() starts another. False: a destructor of theirs still runs after `limit`, and the thread
   /// is left behind.
   [[nodiscard]] bool renew(std::chrono::milliseconds limit);
 

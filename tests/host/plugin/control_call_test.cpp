@@ -14,14 +14,19 @@ namespace {
 
 using namespace std::chrono_literals;
 
+bool run(ControlThread& control, std::chrono::milliseconds limit, std::function<void()> work) {
+  control.begin(limit, std::move(work));
+  return control.settle();
+}
+
 TEST(ControlThread, IsOneThreadForAllCalls) {
   ControlThread control;
   std::thread::id first;
   std::thread::id second;
   bool terminate_blocked = false;
 
-  ASSERT_TRUE(control.run(60s, [&] { first = std::this_thread::get_id(); }));
-  ASSERT_TRUE(control.run(60s, [&] {
+  ASSERT_TRUE(run(control, 60s, [&] { first = std::this_thread::get_id(); }));
+  ASSERT_TRUE(run(control, 60s, [&] {
     second = std::this_thread::get_id();
     sigset_t blocked;
     pthread_sigmask(SIG_SETMASK, nullptr, &blocked);
@@ -41,11 +46,11 @@ TEST(ControlThread, EndsWhatIsLocalToItWhenItIsRenewed) {
 
   ControlThread control;
 
-  ASSERT_TRUE(control.run(60s, [] { static thread_local Local local; }));
+  ASSERT_TRUE(run(control, 60s, [] { static thread_local Local local; }));
   EXPECT_EQ(ended, 0);
   EXPECT_TRUE(control.renew(60s));
   EXPECT_EQ(ended, 1);
-  ASSERT_TRUE(control.run(60s, [] { static thread_local Local local; }));
+  ASSERT_TRUE(run(control, 60s, [] { static thread_local Local local; }));
 }
 
 // A plugin's destructor of something thread_local runs when the thread ends, and may hang there.
@@ -66,14 +71,14 @@ TEST(ControlThread, IsLeftBehindWhenItDoesNotEnd) {
 
   const auto hang = std::make_shared<Hang>();
   ControlThread control;
-  ASSERT_TRUE(control.run(60s, [hang] {
+  ASSERT_TRUE(run(control, 60s, [hang] {
     static thread_local Local local;
     local.hang = hang;
   }));
   EXPECT_FALSE(control.renew(1ms));
   EXPECT_EQ(control.given_up(), 1U);
   bool ran = false;
-  EXPECT_TRUE(control.run(60s, [&] { ran = true; }));
+  EXPECT_TRUE(run(control, 60s, [&] { ran = true; }));
   EXPECT_TRUE(ran);
   EXPECT_TRUE(control.renew(60s));
   EXPECT_EQ(control.given_up(), 1U);
@@ -90,12 +95,12 @@ TEST(ControlThread, IsReplacedWhenACallHangs) {
   const auto hang = std::make_shared<Hang>();
   ControlThread control;
 
-  EXPECT_FALSE(control.run(1ms, [hang] {
+  EXPECT_FALSE(run(control, 1ms, [hang] {
     hang->go.wait();
     hang->gone.count_down();
   }));
   bool ran = false;
-  EXPECT_TRUE(control.run(60s, [&] { ran = true; }));
+  EXPECT_TRUE(run(control, 60s, [&] { ran = true; }));
   EXPECT_TRUE(ran);
   hang->go.count_down();
   hang->gone.wait();
