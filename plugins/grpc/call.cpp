@@ -9,7 +9,6 @@
 #include <plugins/grpc/service_threads.hpp>
 
 #include <boost/assert.hpp>
-#include <grpc/support/alloc.h>
 #include <grpc/support/time.h>
 #include <sys/socket.h>
 
@@ -67,13 +66,6 @@ void add_legal(
           SY_LOG_WARN, "metadata that gRPC cannot send was left out method=" + std::string{method});
     }
   }
-}
-
-std::optional<int> descriptor_of(grpc_call* call) {
-  auto* const uri = grpc_call_get_peer(call);
-  const auto descriptor = descriptor_in(uri);
-  gpr_free(uri);
-  return descriptor;
 }
 
 grpc_op operation(grpc_op_type type) noexcept {
@@ -140,7 +132,6 @@ Call::Call(
       pending_{pending},
       external_{external},
       incoming_{std::move(incoming)},
-      descriptor_{descriptor_of(incoming_.call())},
       method_{std::move(method)},
       reading_{&completed<&Call::has_read>, this},
       read_end_{&completed<&Call::has_read_all>, this},
@@ -231,7 +222,7 @@ void Call::cut_if_stuck() noexcept {
 
 /// No cancel ends a send that gRPC has begun to write to a socket that takes nothing.
 void Call::end_connection() const noexcept {
-  if (descriptor_) ::shutdown(*descriptor_, SHUT_RDWR);
+  if (const auto descriptor = descriptor_in(incoming_.peer())) ::shutdown(*descriptor, SHUT_RDWR);
 }
 
 /// Begins an operation of which only one may run, and holds the end of the call.
@@ -266,9 +257,7 @@ void Call::describe(sy_grpc_call_info& info) {
 }
 
 Call::Description Call::description() const {
-  auto* const uri = grpc_call_get_peer(incoming_.call());
-  Description made{environment_.peers.find(uri), UINT64_MAX, {}};
-  gpr_free(uri);
+  Description made{environment_.peers.find(incoming_.peer()), UINT64_MAX, {}};
   const auto deadline = incoming_.deadline();
   constexpr std::int64_t kSecondsMax = INT64_MAX / 1'000'000'000 - 1; // more is no deadline
   const auto left = gpr_time_sub(deadline, gpr_now(deadline.clock_type));

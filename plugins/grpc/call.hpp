@@ -14,7 +14,6 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -135,7 +134,6 @@ private:
   Pending& pending_;
   const bool external_;
   const Incoming incoming_;
-  const std::optional<int> descriptor_; ///< of its connection, which gRPC forgets at a cancel
   MethodUse method_;
   std::atomic<std::uint32_t> facts_{0};
   int looks_ = 0; ///< of cut_if_stuck(), since something was taken

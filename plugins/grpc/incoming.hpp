@@ -3,8 +3,10 @@
 #include <grpc/byte_buffer.h>
 #include <grpc/grpc.h>
 #include <grpc/slice.h>
+#include <grpc/support/alloc.h>
 
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -27,7 +29,8 @@ public:
   Incoming(Incoming&& other) noexcept
       : call_{std::exchange(other.call_, nullptr)},
         details_{other.details_},
-        metadata_{other.metadata_} {
+        metadata_{other.metadata_},
+        peer_{std::move(other.peer_)} {
     grpc_call_details_init(&other.details_);
     grpc_metadata_array_init(&other.metadata_);
   }
@@ -36,6 +39,7 @@ public:
     std::swap(call_, other.call_);
     std::swap(details_, other.details_);
     std::swap(metadata_, other.metadata_);
+    std::swap(peer_, other.peer_);
     return *this;
   }
 
@@ -54,6 +58,16 @@ public:
            GRPC_CALL_OK;
   }
 
+  /// Once it has come, and before anything can cancel it: gRPC forgets the peer then.
+  void note_peer() {
+    auto* const uri = grpc_call_get_peer(call_);
+    peer_ = uri;
+    gpr_free(uri);
+  }
+
+  /// As gRPC said it then: what Peers knows a connection by.
+  [[nodiscard]] std::string_view peer() const noexcept { return peer_; }
+
   [[nodiscard]] grpc_call* call() const noexcept { return call_; }
 
   [[nodiscard]] std::string_view method() const noexcept { return view(details_.method); }
@@ -70,6 +84,7 @@ private:
   grpc_call* call_ = nullptr;
   grpc_call_details details_;
   grpc_metadata_array metadata_;
+  std::string peer_;
 };
 
 } // namespace switchyard::grpc

@@ -9,7 +9,6 @@
 #include <boost/assert.hpp>
 #include <grpc/grpc_posix.h>
 #include <grpc/grpc_security.h>
-#include <grpc/support/alloc.h>
 
 #include <array>
 #include <chrono>
@@ -110,13 +109,12 @@ void Server::arrived(void* context, bool ok) {
 bool Server::may_call(const Incoming& incoming) const {
   constexpr std::string_view kPeers = "/hashicorp.consul.internal.peerstream.PeerStreamService/";
   if (!external_ || incoming.method().starts_with(kPeers)) return true;
-  auto* const uri = grpc_call_get_peer(incoming.call());
-  const auto peer = environment_.peers.find(uri);
-  gpr_free(uri);
+  const auto peer = environment_.peers.find(incoming.peer());
   return peer->known && !peer->peering; // else it has gone, and nobody waits for an answer
 }
 
 void Server::begin(Incoming incoming) {
+  incoming.note_peer();
   if (!may_call(incoming)) {
     constexpr const char* kForbidden = "invalid permissions to the specified endpoint";
     return Refusal::start(pending_, std::move(incoming), GRPC_STATUS_PERMISSION_DENIED, kForbidden);
