@@ -83,7 +83,7 @@ void prepare(consul::RegisterRequest& request) {
   }
   if (!request.checks) return;
   if (request.node.size() * request.checks->size() > kNamesMax)
-    throw Refusal{"too many checks for a node with so long a name"};
+    throw Refusal{"too many checks for a node with so long a name: send them in parts"};
   for (auto& check : *request.checks) {
     if (check.node.empty()) check.node = request.node;
     prepare(check);
