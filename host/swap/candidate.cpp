@@ -14,7 +14,8 @@ using enum RefusalCode;
 /// How often it must say in a row that it is well before it serves.
 constexpr int kHealthChecks = 3;
 
-/// What is registered with the one that serves would be bound nowhere.
+} // namespace
+
 OrRefusal<void> stays_registrar(const Generations& plugin) {
   const auto& before = plugin.serving();
   if (before.state() != PluginState::Serving) return {};
@@ -28,8 +29,6 @@ OrRefusal<void> stays_registrar(const Generations& plugin) {
   }
   return {};
 }
-
-} // namespace
 
 OrRefusal<void> try_out(Instance& fresh) {
   const auto probed = fresh.probe();

@@ -9,6 +9,10 @@ class Generations;
 class HandOver;
 class Instance;
 
+/// Refuses a candidate with which what is registered with the one that serves would be bound
+/// nowhere.
+[[nodiscard]] OrRefusal<void> stays_registrar(const Generations& plugin);
+
 /// `fresh`, which is verified, in processes that end again: whether it loads and takes its
 /// configuration, and whether it starts, as far as it can do that alone.
 [[nodiscard]] OrRefusal<void> try_out(Instance& fresh);

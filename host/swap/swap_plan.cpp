@@ -53,6 +53,7 @@ OrRefusal<json::object> plan_swap(
   auto& fresh = plugin.prepare(plugin.file(library));
   auto judged = fresh.verify();
   if (judged) judged = plugins.fits(plugin);
+  if (judged) judged = stays_registrar(plugin);
   if (judged && with_canary) judged = Canary::possible(plugin);
   if (judged && HandOver::needed(plugin)) judged = HandOver::possible(plugin);
   if (judged) judged = try_out(fresh);

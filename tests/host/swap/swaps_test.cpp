@@ -267,9 +267,10 @@ TEST_F(Swapping, RefusesAProviderThatCannotBeToldFromTheOneBefore) {
 
 TEST_F(Swapping, RefusesAProviderThatWouldDropWhatIsRegistered) {
   start({"clock", "alarm_well"});
-  EXPECT_THAT(
-      answer(swaps->swap("clock", yard.put("clock_no_registrar"))),
-      HasSubstr("does not say \"registrar\" of test.clock/1 any more"));
+  const auto file = yard.put("clock_no_registrar");
+  const auto refused = HasSubstr("does not say \"registrar\" of test.clock/1 any more");
+  EXPECT_THAT(answer(swaps->plan("clock", file)), refused);
+  EXPECT_THAT(answer(swaps->swap("clock", file)), refused);
 }
 
 TEST_F(Swapping, WaitsInARollbackTooForWhoWantsToLetGoFirst) {
