@@ -64,6 +64,7 @@ IsolatedProcess::start(const std::string& request, std::size_t loops, Clock::tim
   started_ = Clock::now();
   fault_ = nullptr;
   closed_ = false;
+  owes_health_ = false;
   lanes_.clear();
   for (std::size_t loop = 0; loop < loops; ++loop) {
     auto lane = Channel::pair();
@@ -104,6 +105,12 @@ IsolatedProcess::exchange(const Call& call, Clock::time_point until) {
     }
     if (some == 0 || Clock::now() >= until) return std::string{"an answer that did not come"};
   }
+}
+
+bool IsolatedProcess::ask_for_health() {
+  if (owes_health_) return false;
+  owes_health_ = control_.send(Call{Function::Health}) == Channel::Sent::Whole;
+  return owes_health_;
 }
 
 bool IsolatedProcess::wait(int wake, std::optional<Clock::time_point> until) {
@@ -152,7 +159,8 @@ std::optional<Answer> IsolatedProcess::hear() {
     } else if (std::holds_alternative<Drained>(received.message)) {
       events_.drained();
     } else if (const auto* answer = std::get_if<Answer>(&received.message)) {
-      return *answer;
+      if (!std::exchange(owes_health_, false)) return *answer;
+      events_.health(*answer);
     } else {
       accuse();
       return std::nullopt;

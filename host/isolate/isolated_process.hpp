@@ -16,11 +16,12 @@
 
 namespace switchyard::host {
 
-/// What a process tells unasked. Called from inside the functions of IsolatedProcess.
+/// What a process tells while nobody waits. Called from inside the functions of IsolatedProcess.
 struct IsolatedEvents {
   std::function<void(sy_log_level level, const std::string& line)> line;
   std::function<void(const Counted& counted)> counted;
   std::function<void()> drained;
+  std::function<void(const Answer& answer)> health; ///< to ask_for_health()
 };
 
 /// The processes of one isolated plugin, one after the other, as the thread that starts them has
@@ -41,6 +42,10 @@ public:
   /// says why, or is empty for one that has ended by itself; it is to be ended.
   [[nodiscard]] boost::system::result<Answer, std::string>
   exchange(const Call& call, Clock::time_point until);
+
+  /// Has health() called over there, and does not wait; later calls do, behind it. False: it has
+  /// not answered the last one yet, or takes nothing.
+  [[nodiscard]] bool ask_for_health();
 
   /// Hears it until `wake` is readable or `until` has come. False: it is to be ended.
   [[nodiscard]] bool wait(int wake, std::optional<Clock::time_point> until);
@@ -78,6 +83,7 @@ private:
   ChildProcess child_;
   Channel control_;
   bool closed_ = false;                     ///< the other end of control_
+  bool owes_health_ = false;                ///< its next answer is that
   std::atomic<const char*> fault_{nullptr}; ///< of which it is accused
   FileDescriptor output_;                   ///< what the plugin writes by itself
   std::string output_line_;

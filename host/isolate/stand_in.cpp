@@ -40,7 +40,8 @@ public:
             around.program,
             {[this](sy_log_level level, const std::string& line) { log(level, line); },
              [this](const Counted& counted) { shown_.follow(*services_, counted); },
-             [this] { plugin_drained(); }}},
+             [this] { plugin_drained(); },
+             [this](const Answer& answer) { note_health(answer); }}},
         backoff_{around.config.limits.restart_delay},
         wake_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)} {}
 
@@ -60,6 +61,13 @@ public:
     return standing_;
   }
 
+  void ask_for_health() override {
+    health_wanted_ = true;
+    ::eventfd_write(wake_.get(), 1);
+  }
+
+  [[nodiscard]] OrRefusal<void> last_health() const override;
+
 private:
   /// A call that the control thread waits for.
   struct Wish {
@@ -78,6 +86,11 @@ private:
   sy_status ask(Call call, sy_error* error);
   void end_thread();
 
+  /// Under the mutex.
+  [[nodiscard]] std::string no_process() const {
+    return "its process has ended (" + standing_.last_end + ")";
+  }
+
   // The thread's.
   void run();
   [[nodiscard]] Wish* next_wish();
@@ -86,6 +99,8 @@ private:
   [[nodiscard]] Answer begin(Clock::time_point until);
   [[nodiscard]] Answer exchange(const Call& call, Clock::time_point until);
   void wait();
+  void pass_health_on();
+  void note_health(const Answer& answer);
   void restart();
   void serve_now();
   void plugin_drained();
@@ -119,11 +134,15 @@ private:
   std::chrono::milliseconds limit_{};
   std::vector<std::shared_ptr<Lane>> lanes_; ///< one a loop
 
+  std::atomic<bool> health_wanted_ = false;
+
   mutable std::mutex mutex_; ///< of what follows
   std::condition_variable changed_;
   Wish* wish_ = nullptr;
   bool leave_ = false;
   IsolatedStanding standing_;
+  Answer health_;                               ///< the last of this process
+  std::optional<Clock::time_point> health_due_; ///< while it owes one
   sy_drain_done drain_done_ = nullptr;
   void* drain_context_ = nullptr;
 
@@ -245,6 +264,16 @@ sy_status StandIn::ask(Call call, sy_error* error) {
   return wish.answer->status == SY_OK ? SY_OK : fail(error, wish.answer->status, wish.answer->text);
 }
 
+OrRefusal<void> StandIn::last_health() const {
+  using enum RefusalCode;
+  const std::lock_guard lock{mutex_};
+  if (!standing_.serves) return refuse(CallFailed, plugin_.name, {"health()", no_process()});
+  if (health_due_ && *health_due_ <= Clock::now())
+    return refuse(CallHung, plugin_.name, {"health()", duration_text(limit_)});
+  if (health_.status != SY_OK) return refuse(CallFailed, plugin_.name, {"health()", health_.text});
+  return {};
+}
+
 /// Ends the thread, and with it a process that is left.
 void StandIn::end_thread() {
   if (!thread_.joinable()) return;
@@ -266,6 +295,8 @@ void StandIn::run() {
       fulfil(*wish);
     } else if (restart_at_ && *restart_at_ <= Clock::now()) {
       restart();
+    } else if (health_wanted_.exchange(false)) {
+      pass_health_on();
     } else {
       wait();
     }
@@ -312,7 +343,7 @@ Answer StandIn::carry_out(const Call& call, Clock::time_point until) {
   if (!process_.running()) {
     if (call.function == Function::AbortAll) return {};
     const std::lock_guard lock{mutex_};
-    return {SY_CLOSED, "its process has ended (" + standing_.last_end + ")"};
+    return {SY_CLOSED, no_process()};
   }
   auto answer = exchange(call, until);
   if (call.function == Function::Activate && answer.status == SY_OK) serve_now();
@@ -348,6 +379,18 @@ void StandIn::wait() {
   eventfd_t ignored = 0;
   ::eventfd_read(wake_.get(), &ignored);
   if (!well) bury();
+}
+
+void StandIn::pass_health_on() {
+  if (!active_ || !process_.running() || !process_.ask_for_health()) return;
+  const std::lock_guard lock{mutex_};
+  health_due_ = Clock::now() + limit_;
+}
+
+void StandIn::note_health(const Answer& answer) {
+  const std::lock_guard lock{mutex_};
+  health_ = answer;
+  health_due_.reset();
 }
 
 void StandIn::restart() {
@@ -451,6 +494,7 @@ std::string StandIn::bury(std::string why) {
           std::to_string(services_->connections.load()) + " reason=\"" + why + '"');
   on_each_lane([](Lane& lane) { lane.cut(); });
   shown_.begin_anew();
+  note_health({});
   if (active_) restart_at_ = Clock::now() + backoff_.after(life);
   drained(); // of one that drains nothing is left
   return why;

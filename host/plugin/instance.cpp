@@ -565,15 +565,19 @@ OrRefusal<void> Instance::health() {
   return state_->plugin->health();
 }
 
-// The stand-in of an isolated one would keep the control thread for as long as its process likes.
+// Through the control thread, an isolated one would keep that for as long as its process likes.
 void Instance::ask_for_health() {
   auto& s = *state_;
-  if (s.state == PluginState::Serving && s.code->isolated() == nullptr) s.plugin->ask_for_health();
+  if (s.state != PluginState::Serving) return;
+  auto* const isolated = s.code->isolated();
+  isolated != nullptr ? isolated->ask_for_health() : s.plugin->ask_for_health();
 }
 
 void Instance::hear_of_health() {
   auto& s = *state_;
-  const auto well = s.state == PluginState::Serving ? s.plugin->take_health() : std::nullopt;
+  if (s.state != PluginState::Serving) return;
+  const auto* const isolated = s.code->isolated();
+  const auto well = isolated != nullptr ? isolated->last_health() : s.plugin->take_health();
   if (!well) return;
   const auto before = std::exchange(s.unwell, *well ? "" : well->error().text);
   if (before.empty() == s.unwell.empty()) return;

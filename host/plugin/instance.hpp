@@ -190,7 +190,7 @@ public:
   /// nothing is left but give_up().
   [[nodiscard]] OrRefusal<void> health();
 
-  /// Asks one that is Serving in this process for the same, without waiting, and without any
+  /// Asks one that is Serving for the same, without waiting, and without any
   /// consequence but for unwell(), once hear_of_health() finds the answer; that logs a change.
   void ask_for_health();
   void hear_of_health();

@@ -2,6 +2,7 @@
 
 #include <switchyard/plugin.h>
 
+#include <host/plugin/refusal.hpp>
 #include <host/plugin/verify.hpp>
 
 #include <sys/types.h>
@@ -53,6 +54,13 @@ public:
 
   /// Any thread.
   [[nodiscard]] virtual IsolatedStanding standing() const = 0;
+
+  /// Has its process asked, and waits for nothing. Any thread.
+  virtual void ask_for_health() = 0;
+
+  /// What that has answered last; CallHung while an answer is overdue, and CallFailed while no
+  /// process serves. Any thread.
+  [[nodiscard]] virtual OrRefusal<void> last_health() const = 0;
 };
 
 /// Makes one; the process is started by its `init`. host/isolate is it.

@@ -250,8 +250,21 @@ class Ends(unittest.TestCase):
             self.assertEqual(plugin(server)["errors"], 3)
             with wire.dial(server.address) as connection:
                 wire.ping(connection, opening=bytes([wire.RPC]))
+            server.wait_for_line(r"plugin.echo: not well: .*its process has ended")
+            self.assertFalse(server.status()["ready"])
             command("plugin", "swap", "echo", "--socket", server.socket)
+            self.assertTrue(server.status()["ready"])
             self.assertEqual(echo(server.address, STREAM), b"")
+
+    def test_one_that_stands_still_is_told_without_a_connection_and_kept(self):
+        with Server(plugins=ECHO, limits={"control_timeout": "4s" if SANITIZED else "2s"}) as server:
+            pid = process_of(server)
+            os.kill(pid, signal.SIGSTOP)
+            server.wait_for_line(r"plugin.echo: not well: .*health.. did not return within")
+            self.assertFalse(server.status()["ready"])
+            os.kill(pid, signal.SIGCONT)
+            server.wait_for_line("plugin.echo: well again")
+            self.assertEqual((echo(server.address, STREAM), process_of(server)), (b"", pid))
 
     def test_it_leaves_signals_to_the_server(self):
         """systemd sends SIGTERM to each process of a service."""

@@ -94,7 +94,13 @@ class StuckLoop(Swap):
 
 class Unwell(Swap):
     def test_is_told_unasked_and_serves_on_until_it_is_swapped(self):
-        with Server(plugins={"swapped": {"library": version("swapped_unwell")}}, swap={"window": "0s"}) as server:
+        for isolation in ("none", "process"):
+            with self.subTest(isolation=isolation):
+                self.is_told_unasked(isolation)
+
+    def is_told_unasked(self, isolation):
+        plugins = {"swapped": {"library": version("swapped_unwell"), "isolation": isolation}}
+        with Server(plugins=plugins, swap={"window": "0s"}) as server:
             server.wait_for_line(r"plugin.swapped: not well: .*the table is full")
             self.assertEqual(server.metrics()["switchyard_host_plugins_unwell"], 1)
             status = subprocess.run([BINARY, "status", "--socket", server.socket], capture_output=True, text=True, timeout=START)

@@ -22,7 +22,7 @@ boost::system::result<Answer, std::string> stop_one_that_says(const std::string&
     ASSERT_EQ(::waitid(P_PID, static_cast<id_t>(id), &seen, WEXITED | WNOWAIT), 0);
   };
   IsolatedProcess process{
-      tests::source("tests/host/isolate/answers_and_ends"), {let_it_end, {}, {}}};
+      tests::source("tests/host/isolate/answers_and_ends"), {let_it_end, {}, {}, {}}};
   const auto until = IsolatedProcess::Clock::now() + std::chrono::minutes{1};
   EXPECT_EQ(process.start(last_words, 0, until), std::nullopt);
   id = process.id();
