@@ -181,7 +181,9 @@ void Node::machine_has(std::optional<std::uint64_t> applied, std::uint64_t resto
     return machine_failed(
         "the state machine has not kept the snapshot that it restored: its disk may be full");
   }
-  applied_ = std::max(applied_, restored);
+  // Also where that is less than before: after a restart a persistent one is ahead of what is known
+  // to be committed, and a leader's snapshot may take it back.
+  applied_ = applied.value_or(restored);
 }
 
 void Node::apply_some(std::unique_lock<std::mutex>& lock) {

@@ -332,14 +332,10 @@ TEST_F(RaftTrouble, HandsNothingOverWhileAStateIsOnItsWay) {
   EXPECT_NE(restored.get().status, SY_OK);
 }
 
-/// A follower to which a leader has sent "a book", which its state machine is about to restore.
-class RaftRestoring : public RaftTrouble {
+/// A server to which "s2" sends snapshots.
+class RaftReceiving : public RaftTrouble {
 protected:
-  RaftRestoring() {
-    make();
-    node->begin({});
-    node->bind(one.machine());
-    EXPECT_TRUE(comes([&] { return one.is_placed(); }));
+  RaftReceiving() {
     request.header = {raftwire::kProtocolVersion, raftwire::HeaderForm::New, "s2", "s2:1"};
     request.term = request.last_term = 2;
     request.leader = "s2:1";
@@ -347,9 +343,12 @@ protected:
     request.configuration = members;
     request.configuration_index = 1;
     request.size = 6;
+  }
 
-    send(0, "a book");
-    EXPECT_TRUE(comes([&] { return one.applies.load(); }));
+  void begin_with(Book& book) {
+    node->begin({});
+    node->bind(book.machine());
+    EXPECT_TRUE(comes([&] { return book.is_placed(); }));
   }
 
   /// Returns once its file is whole.
@@ -365,6 +364,51 @@ protected:
   const std::shared_ptr<Leader> leader = std::make_shared<Leader>();
   const std::string members = raftwire::encode_configuration(founders(3));
   raftwire::InstallSnapshotRequest request{};
+};
+
+/// Its answers were lost, it has restarted, and so knows of less that is committed than it has
+/// applied.
+TEST_F(RaftReceiving, AppliesAgainWhatAnOlderSnapshotHasTakenBack) {
+  one.persistent = true;
+  make();
+  begin_with(one);
+  raftwire::AppendEntriesRequest entries{};
+  entries.header = request.header;
+  entries.term = 2;
+  entries.commit_index = 3;
+  for (const auto* command : {"a", "b", "c"}) {
+    auto& entry = entries.entries.emplace_back();
+    entry.index = entries.entries.size();
+    entry.term = 2;
+    entry.type = raftwire::EntryType::Command;
+    entry.data = command;
+  }
+  const auto earlier = std::make_shared<Leader>();
+  node->receive({{earlier, 0, entries}});
+  EXPECT_EQ(earlier->errors[0].get_future().get(), "");
+  ASSERT_TRUE(comes([&] { return one.written().size() == 3; }));
+
+  restart();
+  begin_with(one);
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_RAFT_NOT_NOW); // it stands at 3
+  request.last_index = 1;
+  send(0, "a book");
+  EXPECT_EQ(leader->errors[0].get_future().get(), "");
+  node->receive({{leader, 1, entries}});
+  EXPECT_TRUE(comes([&] { return one.written().size() == 5; }));
+  EXPECT_THAT(one.written(), testing::ElementsAre("a", "b", "c", "b", "c"));
+}
+
+/// A follower to which a leader has sent "a book", which its state machine is about to restore.
+class RaftRestoring : public RaftReceiving {
+protected:
+  RaftRestoring() {
+    make();
+    begin_with(one);
+    send(0, "a book");
+    EXPECT_TRUE(comes([&] { return one.applies.load(); }));
+  }
+
   std::unique_lock<std::mutex> busy{one.busy};
 };
 
