@@ -22,6 +22,10 @@ std::string text_of(const std::vector<std::byte>& bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
+bool is_name(std::string_view text) noexcept {
+  return !text.empty() && text.size() <= kNameBytesMax;
+}
+
 boost::system::result<Server> read_server(msgpack::Reader& reader) {
   std::uint64_t suffrage = 0;
   std::string_view id;
@@ -44,10 +48,11 @@ bool Configuration::valid() const noexcept {
   std::set<std::string_view> ids;
   std::set<std::string_view> addresses;
   const auto fresh = [&](const Server& server) {
-    return !server.id.empty() && !server.address.empty() && ids.insert(server.id).second &&
+    return is_name(server.id) && is_name(server.address) && ids.insert(server.id).second &&
            addresses.insert(server.address).second;
   };
-  return std::ranges::all_of(servers, fresh) && std::ranges::any_of(servers, &Server::voter);
+  return servers.size() <= kServersMax && std::ranges::all_of(servers, fresh) &&
+         std::ranges::any_of(servers, &Server::voter);
 }
 
 boost::system::result<Configuration> decode_configuration(std::span<const std::byte> object) {
@@ -60,6 +65,7 @@ boost::system::result<Configuration> decode_configuration(std::span<const std::b
   if (servers.empty()) return configuration;
   msgpack::Reader reader{servers, limits.object};
   const auto count = reader.array();
+  if (count > kServersMax) return Error::InvalidConfiguration;
   for (std::uint32_t i = 0; i < count; ++i) {
     auto server = read_server(reader);
     if (!server) return server.error();
@@ -73,6 +79,7 @@ boost::system::result<Configuration> decode_peers(std::span<const std::byte> obj
   msgpack::Reader reader{object, Limits{}.object};
   Configuration configuration;
   const auto count = reader.array();
+  if (count > kServersMax) return Error::InvalidConfiguration;
   for (std::uint32_t i = 0; i < count && reader.progress() == msgpack::Progress::Good; ++i) {
     const std::string address{reader.string()};
     configuration.servers.push_back({Suffrage::Voter, address, address});

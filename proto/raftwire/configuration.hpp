@@ -32,15 +32,15 @@ struct Configuration {
   /// The server of that id; null without one.
   [[nodiscard]] const Server* find(std::string_view id) const noexcept;
 
-  /// No id or address empty or twice, and a voter.
+  /// No id or address empty or twice, a voter, and within kServersMax and kNameBytesMax.
   [[nodiscard]] bool valid() const noexcept;
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
 
 /// Reads a configuration, whose bytes are `object`; nil lists are empty. Fails with
-/// Error::InvalidConfiguration for a suffrage that does not exist, Incomplete or a msgpack::Error.
-/// What comes out need not be valid().
+/// Error::InvalidConfiguration for a suffrage that does not exist or more than kServersMax,
+/// Incomplete or a msgpack::Error. What comes out need not be valid().
 [[nodiscard]] boost::system::result<Configuration>
 decode_configuration(std::span<const std::byte> object);
 

@@ -2,9 +2,14 @@
 
 #include <proto/msgpack/limits.hpp>
 
+#include <cstddef>
 #include <cstdint>
 
 namespace switchyard::raftwire {
+
+/// Of a configuration. A server is some 70 bytes in memory and may be one on the wire.
+inline constexpr std::uint32_t kServersMax = 1024;
+inline constexpr std::size_t kNameBytesMax = 1024; ///< of an id, or an address
 
 /// What one message of a peer may cost. hashicorp/raft itself has no limit.
 struct Limits {

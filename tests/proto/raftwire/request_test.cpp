@@ -169,6 +169,8 @@ TEST(RaftwireConfiguration, IsValidWhenItNamesEveryoneOnceAndAVoter) {
       {"an address twice", {a, {Suffrage::Voter, "b", "1"}}, false},
       {"an empty id", {a, {Suffrage::Voter, "", "2"}}, false},
       {"an empty address", {a, {Suffrage::Voter, "b", ""}}, false},
+      {"the longest id", {a, {Suffrage::Voter, std::string(1024, 'b'), "2"}}, true},
+      {"a longer address", {a, {Suffrage::Voter, "b", std::string(1025, '2')}}, false},
   };
 
   for (const auto& c : cases) {
@@ -181,6 +183,21 @@ TEST(RaftwireConfiguration, RefusesASuffrageThatDoesNotExist) {
   EXPECT_EQ(
       decode_configuration(wire("81 a7 'Servers' 91 81 a8 'Suffrage' 03")).error(),
       Error::InvalidConfiguration);
+}
+
+TEST(RaftwireConfiguration, MakesNoMoreServersThanAClusterCanHave) {
+  Configuration crowd;
+  const auto read = [](const std::string& text) { return std::as_bytes(std::span{text}); };
+  for (int number = 0; number < 1025; ++number) {
+    const auto name = std::to_string(number);
+    crowd.servers.push_back({Suffrage::Voter, name, name});
+  }
+  EXPECT_FALSE(crowd.valid());
+  EXPECT_EQ(
+      decode_configuration(read(encode_configuration(crowd))).error(), Error::InvalidConfiguration);
+  EXPECT_EQ(decode_peers(read(encode_peers(crowd))).error(), Error::InvalidConfiguration);
+  crowd.servers.pop_back();
+  EXPECT_TRUE(decode_configuration(read(encode_configuration(crowd))).value().valid());
 }
 
 TEST(RaftwireAnswer, RefusesWhatIsNoAnswer) {
