@@ -27,7 +27,7 @@ set_tests_properties(interop:consul_snapshot PROPERTIES LABELS "interop;beside" 
   INTEROP_CONSUL_SNAPSHOT=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_consul_snapshot)
 
 switchyard_go(raft SOURCES main.go)
-foreach(test raft raft_mixed raft_command raft_long_log raft_swap) # but for the first two of ours alone, with what those have
+foreach(test raft raft_mixed raft_command raft_long_log raft_rude raft_swap) # but for the first two of ours alone, with what those have
   add_test(NAME interop:${test} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${test}.py --verbose)
   set(environment SWITCHYARD_BINARY=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/switchyard
     SWITCHYARD_PLUGINS=${CMAKE_LIBRARY_OUTPUT_DIRECTORY} INTEROP_RAFT=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_raft)

@@ -9,6 +9,8 @@ constexpr std::size_t kKeptBytes = 512 * 1024;
 // Requests that wait for their answer; Go sends 128 ahead at most.
 constexpr std::size_t kUnansweredMax = 256;
 
+constexpr int kReadsAtOnce = 4; // then the loop serves others
+
 } // namespace
 
 Inbound::Inbound(
@@ -55,9 +57,19 @@ void Inbound::readable(void* self, sy_status status, std::size_t) {
   alive->read();
 }
 
+void Inbound::wait_readable() {
+  auto* const raw = connection_.get();
+  waiting_ = raw->api->wait_readable(raw, &Inbound::readable, this) == SY_OK;
+  if (!waiting_) end(SY_CLOSE_INTERNAL);
+}
+
 void Inbound::read() {
   const auto alive = self_;
-  while (connection_ && may_read()) {
+  for (int reads = 0; connection_ && may_read(); ++reads) {
+    if (reads == kReadsAtOnce) {
+      wait_readable();
+      break;
+    }
     auto& scratch = shared_.scratch;
     const auto transfer = connection_.try_read(scratch);
     input_.insert(
@@ -65,11 +77,7 @@ void Inbound::read() {
         scratch.begin(),
         scratch.begin() + static_cast<std::ptrdiff_t>(transfer.bytes));
     if (transfer.error == Status::Again) {
-      if (connection_.get()->api->wait_readable(connection_.get(), &Inbound::readable, this) !=
-          SY_OK) {
-        return end(SY_CLOSE_INTERNAL);
-      }
-      waiting_ = true;
+      wait_readable();
       break;
     }
     if (transfer.error) return end(SY_CLOSE_PEER_GONE);

@@ -53,6 +53,7 @@ private:
   [[nodiscard]] bool takes_requests() const noexcept;
   [[nodiscard]] bool may_read() const noexcept;
   void proceed();
+  void wait_readable();
   void read();
   void take_requests();
   [[nodiscard]] bool take_body();

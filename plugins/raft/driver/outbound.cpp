@@ -8,10 +8,14 @@ namespace {
 
 constexpr std::int32_t kRaftTag = 1;
 
-// What may wait to be written to one server; the rest waits where it takes no room.
+// What is written to one server at once; the rest of its pipeline waits in the requests.
 constexpr std::size_t kOutputMax = 8U << 20;
 
 constexpr std::size_t kReadBytes = 64 * 1024;
+constexpr int kAnswerReadsAtOnce = 4; // then the loop serves others
+
+// An answer is a few numbers, or an error's sentence.
+constexpr raftwire::Limits kAnswerLimits{.object = {.bytes_max = 64 * 1024, .depth_max = 16}};
 
 // Source: hashicorp/raft net_transport.go, DefaultTimeoutScale.
 constexpr std::uint64_t kTimeoutScale = 256 * 1024;
@@ -139,8 +143,10 @@ void Outbound::fill_output() {
           if (!*alive || generation != generation_) return;
           snapshot_reading_ = false;
           if (!part) return fail(SY_CLOSE_INTERNAL);
+          // Behind the last part the other side has to restore it too before it answers.
+          const auto scale = part->empty() ? snapshot_size_ / kTimeoutScale : 0;
           requests_.front().deadline =
-              std::max(requests_.front().deadline, all_.node->now() + all_.config.io_timeout);
+              all_.node->now() + all_.config.io_timeout * std::max<std::uint64_t>(1, scale);
           if (part->empty()) snapshot_.reset();
           snapshot_part_ = *part;
           write();
@@ -154,10 +160,7 @@ void Outbound::stream_snapshot(Request& request) {
   if (!file) return fail(SY_CLOSE_INTERNAL);
   request.what.bytes =
       encode_snapshot(message, all_.node->header(), all_.config.node.core.address, file->size());
-  // The other side has to restore it too before it answers.
-  request.deadline =
-      all_.node->now() +
-      all_.config.io_timeout * std::max<std::uint64_t>(1, file->size() / kTimeoutScale);
+  snapshot_size_ = file->size();
   snapshot_ = std::make_shared<SnapshotReader>(file);
 }
 
@@ -240,18 +243,18 @@ void Outbound::readable(void* context, sy_status status, std::size_t) {
   self.read();
 }
 
+void Outbound::wait_readable() {
+  auto* const raw = connection_.get();
+  waiting_ = raw->api->wait_readable(raw, &Outbound::readable, this) == SY_OK;
+  if (!waiting_) fail(SY_CLOSE_INTERNAL);
+}
+
 void Outbound::read() {
-  while (connection_ && !waiting_) {
+  for (int reads = 0; connection_ && !waiting_; ++reads) {
+    if (reads == kAnswerReadsAtOnce) return wait_readable();
     std::array<std::byte, kReadBytes> scratch; // not zeroed
     const auto transfer = connection_.try_read(scratch);
-    if (transfer.error == Status::Again) {
-      if (connection_.get()->api->wait_readable(connection_.get(), &Outbound::readable, this) !=
-          SY_OK) {
-        return fail(SY_CLOSE_INTERNAL);
-      }
-      waiting_ = true;
-      return;
-    }
+    if (transfer.error == Status::Again) return wait_readable();
     if (transfer.error || transfer.bytes == 0) return fail(SY_CLOSE_PEER_GONE);
     input_.insert(
         input_.end(),
@@ -270,7 +273,7 @@ void Outbound::take_answers() {
   std::vector<Request> answered;
   bool broken = false;
   while (taken < input.size() && !broken) {
-    if (!extent_) extent_.emplace(all_.config.limits);
+    if (!extent_) extent_.emplace(kAnswerLimits);
     const auto frame = extent_->scan(std::span{input}.subspan(taken));
     broken = !frame || (*frame && (requests_.empty() || !requests_.front().sent));
     if (broken || !*frame) break;

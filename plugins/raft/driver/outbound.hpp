@@ -52,6 +52,7 @@ private:
   void load(Request& request);
   void loaded(SendId id, Bytes bytes);
   void stream_snapshot(Request& request);
+  void wait_readable();
   void read();
   void take_answers();
 
@@ -69,6 +70,7 @@ private:
   std::optional<raftwire::AnswerExtent> extent_;
   std::shared_ptr<SnapshotReader> snapshot_; ///< is being sent
   Bytes snapshot_part_;                      ///< read, not yet in the output
+  std::uint64_t snapshot_size_ = 0;
   bool snapshot_reading_ = false;
   std::uint64_t generation_ = 0; ///< of the connection, so that late reads find nobody
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true); ///< [home]

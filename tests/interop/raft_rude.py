@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""Peers that keep to Raft's forms and to no measure: they cost their own connection, and no loop."""
+
+import contextlib
+import itertools
+import socket
+import struct
+import tempfile
+import threading
+import time
+import unittest
+
+from raft_nodes import LIMIT, Ours, until
+
+import wire  # the path is set by raft_nodes
+
+RAFT, APPEND_ENTRIES, INSTALL_SNAPSHOT = b"\x01", b"\x00", b"\x02"
+NO_ERROR, TRUE = wire.text(""), b"\xc3"
+
+
+def fields(**values):
+    return bytes([0x80 + len(values)]) + b"".join(wire.text(name) + value for name, value in values.items())
+
+
+class RudePeer(unittest.TestCase):
+    def lead(self, **settings):
+        scratch = tempfile.TemporaryDirectory(prefix="sy-raft-")
+        self.addCleanup(scratch.cleanup)
+        node = Ours("a", scratch.name)
+        node.founders = [node]
+        node.start(host={"loops": 1}, **settings)
+        self.addCleanup(node.kill)
+        until(node.leads, "it leads")
+        node.apply("set a 1")
+        return node
+
+    def join(self, node):
+        """Connections that `node` makes to a new member, each with the type of its first request."""
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        listener.settimeout(LIMIT)
+        node.ask(f"addnonvoter rude 127.0.0.1:{listener.getsockname()[1]}")
+        while True:
+            connection = self.enterContext(listener.accept()[0])
+            connection.settimeout(LIMIT)
+            yield connection, wire.read_exactly(connection, 2)[1:]
+
+    def test_a_long_answer_ends_its_connection_before_it_has_come(self):
+        node = self.lead(io_timeout="600s")
+        for connection, _ in itertools.islice(self.join(node), 2):  # of heartbeats, and of entries
+            wire.send(connection, b"\xdb" + struct.pack(">I", 32 << 20))
+            wire.read_to_end(connection)
+
+    def test_one_that_never_pauses_leaves_the_loop_to_others(self):
+        node = self.lead()
+        stale = (APPEND_ENTRIES + fields(ProtocolVersion=wire.number(3), Term=wire.number(0))) * 100_000
+        host, port = node.address.split(":")
+        connection = self.enterContext(wire.dial((host, int(port))))
+        connection.sendall(RAFT)
+        answered = threading.Event()
+
+        def write():
+            with contextlib.suppress(OSError):
+                while True:
+                    connection.sendall(stale)
+
+        def read():
+            with contextlib.suppress(OSError):
+                while connection.recv(1 << 20):
+                    answered.set()
+
+        threads = [threading.Thread(target=work) for work in (write, read)]
+        for thread in threads:
+            thread.start()
+            self.addCleanup(thread.join)
+        self.addCleanup(connection.shutdown, socket.SHUT_RDWR)
+        self.assertTrue(answered.wait(LIMIT))
+        for _ in range(10):
+            self.assertTrue(node.leads())
+        self.assertTrue(all(thread.is_alive() for thread in threads))
+
+    def test_one_that_stops_reading_a_snapshot_gets_it_again(self):
+        node = self.lead(padding=64 << 20, io_timeout="1s", trailing_entries=0)
+        node.ask("snapshot")
+        empty = NO_ERROR + fields(Term=wire.number(1), LastLog=wire.number(0), NoRetryBackoff=TRUE)
+        snapshots = 0
+        deadline = time.monotonic() + LIMIT  # by its size it would have 256 s
+        for connection, kind in self.join(node):
+            snapshots += kind == INSTALL_SNAPSHOT
+            if snapshots == 2:
+                break
+            self.assertLess(time.monotonic(), deadline)
+            if kind == APPEND_ENTRIES:
+                connection.sendall(empty)
+
+
+if __name__ == "__main__":
+    unittest.main()
