@@ -6,8 +6,6 @@
 #include <proto/netrpc/request.hpp>
 #include <proto/netrpc/response.hpp>
 
-#include <boost/assert.hpp>
-
 #include <algorithm>
 #include <utility>
 
@@ -44,6 +42,8 @@ ClientSession::~ClientSession() {
 }
 
 void ClientSession::start(Waiting& waiting) {
+  for (auto& invocation : waiting)
+    invocation.session = this;
   queued_.splice(queued_.end(), waiting);
   begin_queued();
   if (loop().draining()) retire();
@@ -51,6 +51,7 @@ void ClientSession::start(Waiting& waiting) {
 }
 
 void ClientSession::run(sy_netrpc_invocation& invocation) {
+  invocation.session = this;
   queued_.push_back(invocation);
   begin_queued();
   end_turn();
@@ -59,9 +60,13 @@ void ClientSession::run(sy_netrpc_invocation& invocation) {
 void ClientSession::abandon(sy_netrpc_invocation& invocation) {
   const auto stream = std::ranges::find(
       streams_, &invocation, [](const Stream& each) { return each.invocation.get(); });
-  BOOST_ASSERT(stream != streams_.end());
-  session().reset(stream->id);
-  static_cast<void>(forget(*stream));
+  if (stream == streams_.end()) {
+    invocation.unlink(); // it is queued
+  } else {
+    session().reset(stream->id);
+    static_cast<void>(forget(*stream));
+  }
+  begin_queued();
   rest_if_unused();
   end_turn();
 }
@@ -92,6 +97,7 @@ void ClientSession::begin_queued() {
     while (!others.empty()) {
       auto& next = others.front();
       others.pop_front();
+      next.session = nullptr;
       pool_.submit(next);
     }
     rest_if_unused();
@@ -103,7 +109,6 @@ void ClientSession::send(Stream& stream, sy_netrpc_invocation& invocation) {
   ++calls_;
   stream.invocation = &invocation;
   stream.seq = next_seq_++;
-  invocation.session = this;
   append_request_header(stream.request, stream.seq, invocation.method());
   stream.request.insert(stream.request.end(), invocation.body.begin(), invocation.body.end());
   invocation.body = {};

@@ -69,7 +69,7 @@ public:
   /// The body; whoever sends it may take it away.
   std::vector<std::byte> body;
 
-  /// The session whose stream it has; null while it waits for one.
+  /// The session whose stream it has, or waits for; null while it waits for a dial.
   switchyard::netrpc::ClientSession* session = nullptr;
 
 private:

@@ -456,6 +456,22 @@ TEST_F(NetrpcClient, FinishesItsCallsBeforeItIsDrained) {
   drained.wait();
 }
 
+TEST_F(NetrpcClient, IsDrainedWhenACallThatNeverHadAStreamHasEnded) {
+  std::deque<Asked> asked(257);
+  for (auto& each : asked)
+    call(each);
+  auto server = reach_test();
+  settle();
+  auto drained = drain();
+  settle();
+  advance(10 * kSecond);
+  for (auto& each : asked)
+    EXPECT_EQ(each.outcome().status, SY_TIMED_OUT);
+  EXPECT_NE(server.socket().receive_all(), "");
+  server.socket().close();
+  drained.wait();
+}
+
 // A consumer that cancels after a swap does so through the lease that it gets then.
 TEST_F(NetrpcClient, CancelsACallOfAnotherGeneration) {
   Endpoint slow;
