@@ -43,6 +43,10 @@ inline constexpr std::size_t kFlagsAt = 4;
 inline constexpr std::size_t kStreamAt = 5;
 static_assert(kStreamAt + sizeof(std::uint32_t) == kHeaderSize);
 
+/// Bytes in front of a message in DATA: one of flags, four of length. Source: gRPC over HTTP/2,
+/// "Length-Prefixed-Message".
+inline constexpr std::uint8_t kPrefixSize = 5;
+
 /// The largest stream id. Source: RFC 9113 §4.1.
 inline constexpr std::uint32_t kLastStream = 0x7fffffff;
 

@@ -1,3 +1,4 @@
+#include <proto/http2/frame.hpp>
 #include <proto/http2/streams.hpp>
 
 #include <boost/assert.hpp>
@@ -12,9 +13,6 @@ namespace {
 constexpr std::uint32_t kBothEnded = 3;
 constexpr std::uint32_t kClientEnded = 1;
 constexpr std::uint32_t kServerEnded = 2;
-
-// Bytes in front of a message. Source: gRPC over HTTP/2, "Length-Prefixed-Message".
-constexpr std::uint8_t kPrefixSize = 5;
 
 // Room for streams that an emptied set keeps, so that calls one after another cost no allocation.
 constexpr std::size_t kStreamsKept = 16;

@@ -1,0 +1,86 @@
+#include <proto/http2/client_walker.hpp>
+
+#include <algorithm>
+
+namespace switchyard::http2 {
+namespace {
+
+/// The first `most` of `bytes`, which lose them.
+std::span<const std::byte> take(std::span<const std::byte>& bytes, std::size_t most) noexcept {
+  const auto taken = bytes.first(std::min(most, bytes.size()));
+  bytes = bytes.subspan(taken.size());
+  return taken;
+}
+
+} // namespace
+
+bool ClientWalker::Direction::take_header(std::span<const std::byte>& bytes) noexcept {
+  for (const auto byte : take(bytes, kHeaderSize - known))
+    next[known++] = byte;
+  if (known < kHeaderSize) return false;
+  known = 0;
+  header = decode_header(next);
+  payload_left = header.length;
+  return true;
+}
+
+std::span<const std::byte>
+ClientWalker::Direction::take_payload(std::span<const std::byte>& bytes) noexcept {
+  const auto payload = take(bytes, payload_left);
+  payload_left -= payload.size();
+  return payload;
+}
+
+void ClientWalker::from_client(std::span<const std::byte> bytes) {
+  while (!bytes.empty()) {
+    if (client_.payload_left != 0) {
+      client_.take_payload(bytes);
+    } else if (client_.take_header(bytes)) {
+      if (client_.header.type == FrameType::Headers) open_.try_emplace(client_.header.stream);
+      if (client_.header.type == FrameType::RstStream) open_.erase(client_.header.stream);
+    }
+  }
+}
+
+std::optional<ClientWalker::Fault> ClientWalker::from_server(std::span<const std::byte> bytes) {
+  const auto& header = server_.header;
+  while (!bytes.empty() && !fault_) {
+    if (server_.payload_left != 0) {
+      const auto payload = server_.take_payload(bytes);
+      if (header.type == FrameType::Data) on_server_data(header.stream, payload);
+    } else if (server_.take_header(bytes)) {
+      on_server_header(header);
+    }
+  }
+  return fault_;
+}
+
+void ClientWalker::on_server_header(const Header& header) {
+  if (header.type == FrameType::GoAway) gone_away_ = true;
+  if (header.type == FrameType::Headers && open_.contains(header.stream)) answered_ = true;
+  // DATA with any flag ends its call too: gRPC takes no padding, and a server ends with trailers.
+  const auto ends = header.type == FrameType::RstStream ||
+                    (header.type == FrameType::Headers && header.has(Flag::EndStream)) ||
+                    (header.type == FrameType::Data && header.flags != 0);
+  if (ends) open_.erase(header.stream);
+}
+
+void ClientWalker::on_server_data(
+    std::uint32_t stream, std::span<const std::byte> payload) noexcept {
+  const auto found = open_.find(stream);
+  if (found == open_.end()) return;
+  auto& [left, prefix] = found->second;
+  while (!payload.empty() && !fault_) {
+    if (prefix < kPrefixSize) {
+      const auto byte = std::to_integer<std::uint32_t>(take(payload, 1)[0]);
+      if (prefix == 0 && byte != 0) fault_ = Fault::Compressed;
+      left = left << 8 | byte;
+      if (++prefix < kPrefixSize) continue;
+      if (left > message_max_) fault_ = Fault::TooLarge;
+    }
+    left -= static_cast<std::uint32_t>(take(payload, left).size());
+    if (left == 0) prefix = 0;
+  }
+}
+
+} // namespace switchyard::http2
