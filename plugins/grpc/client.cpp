@@ -32,8 +32,9 @@ void check(const sy_grpc_channel_options& options) {
 
 struct Client::Shared final : ClientEnvironment::Owner {
   Shared(const Host& host, const sy_loops& loops, Client::Owner& told)
-      : environment{host, loops, host.find<sy_dial>(), *this}, owner{told} {}
+      : environment{host, loops, host.find<sy_dial>(), *this, queue}, owner{told} {}
 
+  std::optional<ClientQueue> queue; ///< from the first channel on: most servers call nobody
   const ClientEnvironment environment;
   Client::Owner& owner;
   std::mutex mutex;
@@ -89,6 +90,7 @@ sy_grpc_channel* Client::open(const sy_grpc_channel_options& options) {
   if (shared.environment.dial == nullptr) throw Failure{SY_UNSUPPORTED, "this host does not dial"};
   const std::lock_guard lock{shared.mutex};
   if (shared.draining) throw Failure{SY_CANCELLED, "the gRPC plugin is going away"};
+  if (!shared.queue) shared.queue.emplace(shared.environment.host);
   std::erase_if(shared.channels, [](const auto& known) { return known.second.expired(); });
   const auto loop = shared.next_loop++ % shared.environment.loops.count;
   const auto number = shared.number();
@@ -145,6 +147,10 @@ void Client::drain() {
 void Client::cancel_endless() {
   for (const auto& channel : shared_->all())
     channel->cancel_endless();
+}
+
+void Client::stop() {
+  shared_->queue.reset();
 }
 
 void Client::abort() {

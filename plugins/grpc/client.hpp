@@ -56,6 +56,9 @@ public:
   /// Cancels all calls; drains too.
   void abort();
 
+  /// Ends its thread, once it is quiet. [control]
+  void stop();
+
 private:
   struct Shared;
 

@@ -7,6 +7,7 @@
 
 #include <boost/assert.hpp>
 #include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/support/client_callback.h>
 
 #include <map>
 #include <utility>
@@ -34,6 +35,12 @@ private:
 
 sy_bytes bytes_of(const std::string& text) noexcept {
   return {text.data(), text.size()};
+}
+
+/// Whether what has completed as metadata was the end of a call that had none. gRPC tells that to
+/// its reactors only.
+bool had_trailers_only(::grpc::ClientContext& context) {
+  return ::grpc::ClientUnaryReactor{}.InternalTrailersOnly(context.c_call());
 }
 
 } // namespace
@@ -82,22 +89,17 @@ void ClientCall::start(
         std::chrono::system_clock::now() +
         std::chrono::duration_cast<std::chrono::system_clock::duration>(left));
   }
-  started_ = true;
-  ::grpc::GenericStub{connection}.PrepareBidiStreamingCall(&context_, method_, {}, this);
-  AddHold(); // until there is nothing more to read
-  if (sending_) {
-    no_more_sends_ ? StartWriteLast(&sending_from_, {}) : StartWrite(&sending_from_);
-  } else if (no_more_sends_) {
-    StartWritesDone();
-  }
-  read_on();
-  StartCall();
+  stream_ = ::grpc::GenericStub{connection}.PrepareCall(&context_, method_, &channel_->queue());
+  writing_ = Writing::Headers;
+  stream_->StartCall(ask(written_));
+  reading_ = true;
+  stream_->ReadInitialMetadata(ask(metadata_read_));
   if (cancelled_) context_.TryCancel();
 }
 
 void ClientCall::fail(::grpc::StatusCode code, const std::string& text) {
   const std::lock_guard lock{mutex_};
-  BOOST_ASSERT(!started_);
+  BOOST_ASSERT(!stream_);
   status_ = {code, text};
   over_ = true;
   done_ = true;
@@ -117,7 +119,7 @@ void ClientCall::cancel() {
 bool ClientCall::give_up() {
   const std::lock_guard lock{mutex_};
   if (std::exchange(cancelled_, true) || done_) return false;
-  if (!started_) return true;
+  if (!stream_) return true;
   context_.TryCancel();
   message_.reset();
   read_on(); // to see the end
@@ -136,7 +138,7 @@ sy_status ClientCall::send(sy_bytes message, sy_grpc_sent sent, void* context) {
   sending_from_.Swap(&buffer);
   sent_ = sent;
   sent_context_ = context;
-  if (started_) StartWrite(&sending_from_);
+  write_on();
   return SY_OK;
 }
 
@@ -147,7 +149,7 @@ sy_status ClientCall::finish_sending() {
   if (no_more_sends_) return SY_INVALID;
   if (sending_) return SY_BUSY;
   no_more_sends_ = true;
-  if (started_) StartWritesDone();
+  write_on();
   return SY_OK;
 }
 
@@ -156,21 +158,48 @@ sy_status ClientCall::receive(sy_grpc_received received, void* context) {
   if (ending_ || cancelled_) return SY_CANCELLED;
   if (receive_) return SY_BUSY;
   receive_ = Receive{received, context};
-  if (message_ && told_metadata_ && !posted_) {
+  if (message_ && !posted_) {
     posted_ = true;
     post(&ClientCall::hand_out_later);
   }
   return SY_OK;
 }
 
+void* ClientCall::ask(Completion& completion) noexcept {
+  ++operations_;
+  return completion.tag();
+}
+
+template <void (ClientCall::*Has)(ClientCall::Lock&, bool)>
+void ClientCall::completed(void* self, bool ok) {
+  auto& call = *static_cast<ClientCall*>(self);
+  Lock lock{call.mutex_};
+  --call.operations_;
+  (call.*Has)(lock, ok);
+  call.settle();
+}
+
 void ClientCall::read_on() {
-  if (!started_ || reading_ || message_ || over_) return;
+  if (reading_ || message_ || over_) return;
   reading_ = true;
-  StartRead(&reading_into_);
+  stream_->Read(&reading_into_, ask(read_));
+}
+
+void ClientCall::write_on() {
+  if (!stream_ || writing_ != Writing::Nothing || wrote_end_ || over_) return;
+  wrote_end_ = no_more_sends_;
+  if (sending_) {
+    writing_ = Writing::Data;
+    wrote_end_ ? stream_->WriteLast(sending_from_, {}, ask(written_))
+               : stream_->Write(sending_from_, ask(written_));
+  } else if (wrote_end_) {
+    writing_ = Writing::End;
+    stream_->WritesDone(ask(written_));
+  }
 }
 
 template <class Tell>
-void ClientCall::tell(std::unique_lock<std::mutex>& lock, Tell what) {
+void ClientCall::tell(Lock& lock, Tell what) {
   ++telling_;
   lock.unlock();
   what();
@@ -178,8 +207,8 @@ void ClientCall::tell(std::unique_lock<std::mutex>& lock, Tell what) {
   --telling_;
 }
 
-void ClientCall::hand_out(std::unique_lock<std::mutex>& lock) {
-  if (message_ && receive_ && told_metadata_) {
+void ClientCall::hand_out(Lock& lock) {
+  if (message_ && receive_) {
     const auto [received, context] = *std::exchange(receive_, std::nullopt);
     const auto slice = in_one_piece(*message_);
     message_.reset();
@@ -196,30 +225,28 @@ void ClientCall::hand_out_later(void* self) {
   call.settle();
 }
 
-void ClientCall::OnReadInitialMetadataDone(bool ok) {
-  std::unique_lock lock{mutex_};
-  has_metadata_ = ok;
-  if (ok && listener_.events != nullptr && listener_.events->metadata != nullptr) {
+void ClientCall::has_metadata(Lock& lock, bool ok) {
+  has_metadata_ = ok && !had_trailers_only(context_);
+  if (has_metadata_ && listener_.events != nullptr && listener_.events->metadata != nullptr) {
     tell(lock, [this] {
       const Received metadata{context_.GetServerInitialMetadata()};
       listener_.events->metadata(listener_.context, this, metadata.get());
     });
   }
-  told_metadata_ = true;
-  hand_out(lock);
-  settle();
+  reading_ = false;
+  read_on();
 }
 
-void ClientCall::OnReadDone(bool ok) {
-  std::unique_lock lock{mutex_};
+void ClientCall::has_read(Lock& lock, bool ok) {
   reading_ = false;
   if (!ok) {
     over_ = true;
-    RemoveHold(); // the end comes on another thread, or when this function has returned
-    return;
+    return stream_->Finish(&status_, ask(status_read_));
   }
   ::grpc::ByteBuffer message;
   message.Swap(&reading_into_);
+  ++messages_;
+  if (!has_metadata_) return read_on(); // who waits for that would never ask for this
   if (cancelled_) return read_on();
   if (listener_.events == nullptr) {
     const auto slice = in_one_piece(message);
@@ -228,35 +255,40 @@ void ClientCall::OnReadDone(bool ok) {
   }
   message_ = std::move(message);
   hand_out(lock);
-  settle();
 }
 
-void ClientCall::OnWriteDone(bool ok) {
-  std::unique_lock lock{mutex_};
+void ClientCall::has_written(Lock& lock, bool ok) {
+  if (std::exchange(writing_, Writing::Nothing) != Writing::Data) return write_on();
   sending_ = false;
   sending_from_.Clear();
   auto* const sent = std::exchange(sent_, nullptr);
   if (sent != nullptr) {
     tell(lock, [&, context = sent_context_] { sent(context, ok ? SY_OK : SY_CANCELLED); });
   }
-  settle();
 }
 
-void ClientCall::OnDone(const ::grpc::Status& status) {
-  const std::lock_guard lock{mutex_};
-  status_ = status;
-  // Its connection may break before gRPC has seen to the cancellation.
-  if (cancelled_ && status.error_code() == ::grpc::StatusCode::UNAVAILABLE) {
-    status_ = {::grpc::StatusCode::CANCELLED, "cancelled"};
-  }
-  over_ = true;
+void ClientCall::has_status(Lock&, bool) {
+  using ::grpc::StatusCode;
   done_ = true;
-  settle();
+  const auto code = static_cast<sy_grpc_code>(status_.error_code());
+  if (code > SY_GRPC_UNAUTHENTICATED) {
+    status_ = {StatusCode::UNKNOWN, status_.error_message(), status_.error_details()};
+  } else if (cancelled_ && code == SY_GRPC_UNAVAILABLE) {
+    // Its connection may break before gRPC has seen to the cancellation.
+    status_ = {StatusCode::CANCELLED, "cancelled"};
+  } else if (code == SY_GRPC_OK && !has_metadata_ && messages_ != 0) {
+    status_ = {StatusCode::INTERNAL, "the server has sent a message without headers"};
+  } else if (code == SY_GRPC_OK && !receives_stream() && messages_ != 1) {
+    // No bytes are a message too, for protobuf: nobody could tell.
+    status_ = {
+        StatusCode::INTERNAL,
+        "the server says OK after " + std::to_string(messages_) + " whole messages, not after one"};
+  }
 }
 
 /// Ends the call when nothing else is to be said. With the mutex, which the end waits for.
 void ClientCall::settle() {
-  if (!done_ || telling_ > 0 || posted_ || ending_) return;
+  if (!done_ || operations_ > 0 || telling_ > 0 || posted_ || ending_) return;
   ending_ = true;
   post(&ClientCall::tell_end);
 }
@@ -274,7 +306,6 @@ void ClientCall::tell_end(void* self) {
   auto* const sent = std::exchange(call->sent_, nullptr);
   lock.unlock();
 
-  if (call->status_.error_code() == ::grpc::StatusCode::UNAVAILABLE) channel->unavailable(*call);
   if (sent != nullptr) sent(call->sent_context_, SY_CANCELLED);
   if (receive) receive->received(receive->context, cancelled ? SY_CANCELLED : SY_CLOSED, {});
   const auto text = call->status_.error_message();
@@ -285,7 +316,7 @@ void ClientCall::tell_end(void* self) {
       to_c(text),
       bytes_of(details)};
   const auto trailers =
-      call->started_ ? Received{call->context_.GetServerTrailingMetadata()} : Received{};
+      call->stream_ ? Received{call->context_.GetServerTrailingMetadata()} : Received{};
   const auto& to = call->listener_;
   if (to.events != nullptr) {
     to.events->ended(to.context, call, &status, trailers.get());

@@ -2,10 +2,12 @@
 
 #include <switchyard/grpc/client.h>
 
+#include <plugins/grpc/completion_queue.hpp>
+
 #include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
+#include <grpcpp/support/async_stream.h>
 #include <grpcpp/support/byte_buffer.h>
-#include <grpcpp/support/client_callback.h>
 
 #include <chrono>
 #include <cstdint>
@@ -22,8 +24,7 @@ class ClientChannel;
 /// One call to another server, between the plugin that makes it and gRPC. It waits for its channel
 /// to be connected, and holds meanwhile what it is told; later it keeps one message in advance, so
 /// that it sees the end. Deletes itself when everything has been said. Any thread.
-class ClientCall final : public sy_grpc_stream,
-                         private ::grpc::ClientBidiReactor<::grpc::ByteBuffer, ::grpc::ByteBuffer> {
+class ClientCall final : public sy_grpc_stream {
 public:
   /// Who is told. Either a stream's events, or the one answer of a unary call.
   struct Listener {
@@ -66,7 +67,12 @@ public:
   bool give_up();
 
 private:
-  ~ClientCall() override = default;
+  using Lock = std::unique_lock<std::mutex>;
+
+  /// The one operation that is in flight towards the server.
+  enum class Writing : std::uint8_t { Nothing, Headers, Data, End };
+
+  ~ClientCall() = default;
 
   static const sy_grpc_stream_api kApi;
 
@@ -79,11 +85,14 @@ private:
   sy_status finish_sending();
   sy_status receive(sy_grpc_received received, void* context);
 
-  // What gRPC says.
-  void OnReadInitialMetadataDone(bool ok) override;
-  void OnReadDone(bool ok) override;
-  void OnWriteDone(bool ok) override;
-  void OnDone(const ::grpc::Status& status) override;
+  // What gRPC says, with the mutex. Metadata, messages and status are asked for in this order.
+  void has_metadata(Lock& lock, bool ok);
+  void has_read(Lock& lock, bool ok);
+  void has_written(Lock& lock, bool ok);
+  void has_status(Lock& lock, bool ok);
+
+  template <void (ClientCall::*Has)(Lock&, bool)>
+  static void completed(void* self, bool ok);
 
   struct Receive {
     sy_grpc_received received;
@@ -94,15 +103,21 @@ private:
     return kind_ == SY_GRPC_CLIENT_STREAMING || kind_ == SY_GRPC_BIDIRECTIONAL;
   }
 
+  [[nodiscard]] bool receives_stream() const noexcept {
+    return kind_ == SY_GRPC_SERVER_STREAMING || kind_ == SY_GRPC_BIDIRECTIONAL;
+  }
+
   // With the mutex.
+  [[nodiscard]] void* ask(Completion& completion) noexcept;
   void read_on();
+  void write_on();
   void post(sy_callback run);
   void settle();
 
   /// Unlocks meanwhile.
   template <class Tell>
-  void tell(std::unique_lock<std::mutex>& lock, Tell what);
-  void hand_out(std::unique_lock<std::mutex>& lock);
+  void tell(Lock& lock, Tell what);
+  void hand_out(Lock& lock);
 
   // On the channel's loop.
   static void hand_out_later(void* self);
@@ -114,10 +129,15 @@ private:
   const Listener listener_;
   const std::chrono::nanoseconds due_;
   ::grpc::ClientContext context_;
+  Completion metadata_read_{&completed<&ClientCall::has_metadata>, this};
+  Completion read_{&completed<&ClientCall::has_read>, this};
+  Completion written_{&completed<&ClientCall::has_written>, this};
+  Completion status_read_{&completed<&ClientCall::has_status>, this};
 
   std::mutex mutex_; ///< of all that follows
-  bool started_ = false;
-  bool told_metadata_ = false;
+  /// Null until it has a connection.
+  std::unique_ptr<::grpc::ClientAsyncReaderWriter<::grpc::ByteBuffer, ::grpc::ByteBuffer>> stream_;
+  int operations_ = 0; ///< that gRPC has not completed
   bool has_metadata_ = false;
   bool cancelled_ = false;
   bool over_ = false;   ///< no message comes, and none goes
@@ -126,13 +146,16 @@ private:
   bool posted_ = false; ///< hand_out_later() comes
   int telling_ = 0;     ///< threads that are telling the maker something else
 
-  bool reading_ = false;
+  bool reading_ = false; ///< metadata, or a message
+  std::uint64_t messages_ = 0;
   ::grpc::ByteBuffer reading_into_;
   std::optional<::grpc::ByteBuffer> message_; ///< that nobody has asked for yet
   std::optional<Receive> receive_;
 
+  Writing writing_ = Writing::Nothing;
   bool sending_ = false;
   bool no_more_sends_ = false;
+  bool wrote_end_ = false;
   ::grpc::ByteBuffer sending_from_;
   sy_grpc_sent sent_ = nullptr;
   void* sent_context_ = nullptr;

@@ -24,6 +24,10 @@ constexpr nanoseconds kLasted = std::chrono::seconds{10}; // then a connection w
 constexpr std::uint64_t kLinger = 2'000'000'000;          // ns for the last bytes to the server
 constexpr int kPingTimeout = 20'000;                      // ms for the answer to a keepalive ping
 
+// A message above max_receive fails its call, but gRPC collects it first. One that is above by more
+// than this ends its connection instead.
+constexpr std::uint32_t kExcessMax = 16U << 20;
+
 std::string text(sy_string from) {
   return std::string{view(from)};
 }
@@ -110,7 +114,7 @@ sy_status ClientChannel::begin(
   auto* const call = new ClientCall{shared_from_this(), request, listener, due};
   if (made != nullptr) *made = call;
   const auto connection = connection_;
-  calls_.emplace(call, connection.get());
+  calls_.insert(call);
   if (!connection) waiting_.push_back(call);
   lock.unlock();
   connection ? call->start(connection, due - began) : look_after_waiting();
@@ -128,7 +132,7 @@ void ClientChannel::drain() {
 void ClientChannel::cancel_endless() {
   {
     const std::lock_guard lock{mutex_};
-    for (const auto& [call, connection] : calls_) {
+    for (auto* call : calls_) {
       if (call->endless()) call->give_up();
     }
   }
@@ -140,7 +144,7 @@ void ClientChannel::close() {
     const std::lock_guard lock{mutex_};
     closed_ = true;
     // Now, not on the loop: whoever closes the channel may end what its connections lead to next.
-    for (const auto& [call, connection] : calls_)
+    for (auto* call : calls_)
       call->give_up();
   }
   look_after_waiting();
@@ -151,18 +155,6 @@ void ClientChannel::look_after_waiting() {
   if (looking_) return;
   looking_ = shared_from_this();
   post(&ClientChannel::looked_for, this);
-}
-
-void ClientChannel::unavailable(ClientCall& call) {
-  const ::grpc::Channel* used = nullptr;
-  {
-    const std::lock_guard lock{mutex_};
-    used = calls_.at(&call);
-  }
-  if (used == nullptr) return;
-  for (auto& link : links_) {
-    if (link.connection.get() == used && now() - link.since >= kLasted) give_up(link);
-  }
 }
 
 void ClientChannel::left(ClientCall& call) {
@@ -271,9 +263,9 @@ bool ClientChannel::connect(sy_connection* wire) {
     ::close(ends[1]);
     return false;
   }
-  auto& link = links_.emplace_back(Link{*this, now(), nullptr});
-  const auto status =
-      sy_pump_start(environment_.host.get(), wire, inner, kLinger, &Link::ended, &link, &link.pump);
+  auto& link = links_.emplace_back(*this, wire, inner);
+  const auto status = sy_pump_start(
+      environment_.host.get(), &link.wire, &link.inner, kLinger, &Link::ended, &link, &link.pump);
   if (status != SY_OK) {
     links_.pop_back();
     ::close(ends[1]);
@@ -286,8 +278,6 @@ bool ClientChannel::connect(sy_connection* wire) {
     const std::lock_guard lock{mutex_};
     connection_ = link.connection;
     begun = std::exchange(waiting_, {});
-    for (auto* call : begun)
-      calls_[call] = connection_.get();
   }
   const auto at = now();
   for (auto* call : begun)
@@ -301,8 +291,7 @@ std::shared_ptr<::grpc::Channel> ClientChannel::speak(int descriptor) const {
   arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, authority_);
   arguments.SetMaxReceiveMessageSize(clamp(max_receive_));
   arguments.SetMaxSendMessageSize(-1);
-  // gRPC inflates without a limit: the server is told to compress nothing, and what comes
-  // compressed all the same stays so.
+  // gRPC inflates without a limit: the server is told to compress nothing.
   arguments.SetInt(GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET, 1 << GRPC_COMPRESS_NONE);
   arguments.SetInt(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
@@ -329,13 +318,32 @@ void ClientChannel::fail_waiting(const std::string& why) {
 /// No further call goes there; gRPC closes it after the last.
 void ClientChannel::give_up(Link& link) {
   if (!link.connection) return;
-  if (now() - link.since >= kLasted) {
+  if (now() - link.since >= kLasted || (link.walker.gone_away() && link.walker.answered())) {
     backoff_.reset();
     next_dial_ = now();
   }
   const auto connection = std::exchange(link.connection, nullptr); // goes after the mutex
   const std::lock_guard lock{mutex_};
   if (connection_ == connection) connection_.reset();
+}
+
+ClientChannel::Link::Link(ClientChannel& of, sy_connection* to_server, sy_connection* to_client)
+    : channel{of},
+      since{of.now()},
+      walker{static_cast<std::uint32_t>(clamp(of.max_receive_)) + kExcessMax},
+      wire{to_server, [this](auto bytes) { return from_server(bytes); }},
+      inner{to_client, [this](auto bytes) { return walker.from_client(bytes), true; }} {}
+
+bool ClientChannel::Link::from_server(std::span<const std::byte> bytes) {
+  const auto fault = walker.from_server(bytes);
+  if (fault || walker.gone_away()) channel.give_up(*this);
+  if (!fault) return true;
+  const auto* what = fault == http2::ClientWalker::Fault::TooLarge
+                         ? "announces a message far beyond max_receive"
+                         : "compresses a message unasked";
+  channel.environment_.host.log(
+      SY_LOG_WARN, "closes a connection address=" + channel.address_ + " why=\"it " + what + '"');
+  return false;
 }
 
 void ClientChannel::Link::ended(void* self) {

@@ -6,6 +6,9 @@
 
 #include <plugins/grpc/backoff.hpp>
 #include <plugins/grpc/client_call.hpp>
+#include <plugins/grpc/client_queue.hpp>
+#include <plugins/grpc/tap.hpp>
+#include <proto/http2/client_walker.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -13,9 +16,10 @@
 #include <list>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <random>
 #include <string>
-#include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 namespace switchyard::grpc {
@@ -36,14 +40,15 @@ struct ClientEnvironment {
   const sy_loops& loops;
   const sy_dial* dial; ///< null: this host does not dial
   Owner& owner;
+  std::optional<ClientQueue>& queue; ///< there while any channel is
 };
 
 /// Calls of one server over a connection that is dialled when a call needs it: the host's, the
 /// pump, a socket pair, gRPC. Lives on one loop, and as long as anything of it is still to come.
 /// Any thread, except where it says loop.
 ///
-/// A connection on which a call has failed as unavailable takes no further one, if it has lasted: a
-/// server that is going away says so to gRPC, which tells nobody else.
+/// A server that is going away says so to gRPC, which tells nobody else: the walker sees it first,
+/// and the next call goes over another connection.
 class ClientChannel : public std::enable_shared_from_this<ClientChannel> {
 public:
   /// Copies `options`; `loop` is where it lives.
@@ -73,14 +78,15 @@ public:
   /// In bytes of a message.
   [[nodiscard]] std::uint64_t max_send() const noexcept { return max_send_; }
 
+  [[nodiscard]] ::grpc::CompletionQueue& queue() const noexcept {
+    return environment_.queue->get();
+  }
+
   /// Runs `run` on the loop, later.
   void post(sy_callback run, void* context) const noexcept;
 
   /// Something has changed for calls that wait: it is seen to, later.
   void look_after_waiting();
-
-  /// `call` has failed as unavailable, which its maker does not know yet. [loop]
-  void unavailable(ClientCall& call);
 
   /// The maker of `call` has heard its last. [loop]
   void left(ClientCall& call);
@@ -93,11 +99,17 @@ private:
 
   /// One connection.
   struct Link {
+    Link(ClientChannel& of, sy_connection* to_server, sy_connection* to_client);
+
     ClientChannel& channel;
     std::chrono::nanoseconds since;              ///< as now()
     std::shared_ptr<::grpc::Channel> connection; ///< null: it takes no further call
+    http2::ClientWalker walker;
+    Tap wire;
+    Tap inner;
     sy_pump* pump = nullptr;
 
+    [[nodiscard]] bool from_server(std::span<const std::byte> bytes);
     static void ended(void* self);
   };
 
@@ -134,8 +146,8 @@ private:
   std::mutex mutex_;                            ///< of these
   std::shared_ptr<::grpc::Channel> connection_; ///< that takes calls; null: there is none
   std::vector<ClientCall*> waiting_;            ///< for a connection, in their order
-  std::unordered_map<ClientCall*, const ::grpc::Channel*> calls_; ///< all, with their connection
-  std::shared_ptr<ClientChannel> looking_; ///< itself while looked_for() comes
+  std::unordered_set<ClientCall*> calls_;       ///< all
+  std::shared_ptr<ClientChannel> looking_;      ///< itself while looked_for() comes
   bool draining_ = false;
   bool closed_ = false;
 

@@ -8,6 +8,12 @@
 
 namespace switchyard::grpc {
 
+void Completion::complete(void* tag, bool ok) {
+  const auto& completion = *static_cast<Completion*>(tag);
+  BOOST_VERIFY(completion.asked_.load(std::memory_order_acquire));
+  completion.run_(completion.owner_, ok);
+}
+
 CompletionQueue::CompletionQueue() : queue_{grpc_completion_queue_create_for_next(nullptr)} {}
 
 void CompletionQueue::start(const Host& host) {
@@ -28,9 +34,7 @@ void CompletionQueue::run() noexcept {
   for (;;) {
     const auto event = grpc_completion_queue_next(queue_, never, nullptr);
     if (event.type == GRPC_QUEUE_SHUTDOWN) return;
-    const auto& completion = *static_cast<Completion*>(event.tag);
-    BOOST_VERIFY(completion.asked_.load(std::memory_order_acquire));
-    completion.run_(completion.owner_, event.success != 0);
+    Completion::complete(event.tag, event.success != 0);
   }
 }
 

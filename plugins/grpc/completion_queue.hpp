@@ -22,15 +22,16 @@ public:
   Completion(const Completion&) = delete;
   Completion& operator=(const Completion&) = delete;
 
-  /// What gRPC gets.
+  /// What gRPC gets. The last that is read of its owner before: ask for it after other arguments.
   [[nodiscard]] void* tag() noexcept {
     asked_.store(true, std::memory_order_release);
     return this;
   }
 
-private:
-  friend class CompletionQueue;
+  /// Runs the one whose tag a queue has given.
+  static void complete(void* tag, bool ok);
 
+private:
   const Run run_;
   void* const owner_;
   // gRPC orders question and answer as well, but where the thread sanitizer cannot see it.

@@ -261,6 +261,7 @@ void Instance::stop() {
     throw Failure{SY_TIMED_OUT, "services have not finished calls that they were told to end"};
   }
   shutdown_.join();
+  client_.stop();
   wait_for_service_threads();
   for (auto& roles : servers_) {
     for (auto& server : roles)

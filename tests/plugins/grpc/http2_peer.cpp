@@ -28,13 +28,18 @@ std::string literal(std::string_view name, std::string_view value) {
 
 } // namespace
 
-Http2Peer::Http2Peer(peer::Socket socket) : socket_{std::move(socket)} {
-  socket_.send(http2::kPreface);
+Http2Peer::Http2Peer(peer::Socket socket, http2::Side side) : socket_{std::move(socket)} {
+  if (side == http2::Side::Client) {
+    socket_.send(http2::kPreface);
+  } else if (socket_.receive(http2::kPreface.size()) != http2::kPreface) {
+    throw std::runtime_error{"the client sent no preface"};
+  }
   send(FrameType::Settings, 0, 0);
   const auto settings = receive();
   if (!settings || settings->header.type != FrameType::Settings) {
-    throw std::runtime_error{"the server sent no SETTINGS"};
+    throw std::runtime_error{"the other side sent no SETTINGS"};
   }
+  if (side == http2::Side::Server) send(FrameType::Settings, 1, 0);
 }
 
 void Http2Peer::send(
@@ -55,6 +60,16 @@ void Http2Peer::call(std::uint32_t stream, std::string_view method, bool end) {
           literal("content-type", "application/grpc"));
   // Source: gRPC's PROTOCOL-HTTP2.md, "Length-Prefixed-Message".
   send(FrameType::Data, end ? 1 : 0, stream, std::string_view{"\0\0\0\0\0", 5});
+}
+
+void Http2Peer::begin_answer(std::uint32_t stream) {
+  const auto fields = literal(":status", "200") + literal("content-type", "application/grpc");
+  send(FrameType::Headers, static_cast<std::uint8_t>(http2::Flag::EndHeaders), stream, fields);
+}
+
+void Http2Peer::end_answer(std::uint32_t stream, std::string_view status) {
+  constexpr std::uint8_t kEndOfBoth = 0x5;
+  send(FrameType::Headers, kEndOfBoth, stream, literal("grpc-status", status));
 }
 
 std::optional<Http2Peer::Frame> Http2Peer::receive() {

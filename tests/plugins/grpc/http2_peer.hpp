@@ -1,6 +1,7 @@
 #pragma once
 
 #include <proto/http2/goaway.hpp>
+#include <proto/http2/streams.hpp>
 
 #include <tests/peer/socket_pair.hpp>
 
@@ -11,7 +12,7 @@
 
 namespace switchyard::grpc::test {
 
-/// A client that says exactly what the test wants it to say.
+/// A client, or a server, that says exactly what the test wants it to say.
 class Http2Peer {
 public:
   struct Frame {
@@ -19,8 +20,8 @@ public:
     std::string payload;
   };
 
-  /// Sends the preface and empty SETTINGS, and reads the server's SETTINGS.
-  explicit Http2Peer(peer::Socket socket);
+  /// Sends the preface or reads it, sends empty SETTINGS, and reads those of the other side.
+  explicit Http2Peer(peer::Socket socket, http2::Side side = http2::Side::Client);
 
   void send(
       http2::FrameType type,
@@ -31,7 +32,11 @@ public:
   /// Opens a stream with a call of that method; its one request is empty.
   void call(std::uint32_t stream, std::string_view method, bool end = true);
 
-  /// The server's next frame but for those about windows, and SETTINGS and PING, which it
+  /// Sends the headers of an answer, and the trailers that end one.
+  void begin_answer(std::uint32_t stream);
+  void end_answer(std::uint32_t stream, std::string_view status = "0");
+
+  /// The other side's next frame but for those about windows, and SETTINGS and PING, which it
   /// acknowledges. Nothing at the end of the connection.
   [[nodiscard]] std::optional<Frame> next();
 

@@ -1,4 +1,5 @@
 #include "grpc.hpp"
+#include "http2_peer.hpp"
 
 #include <switchyard/grpc/client.h>
 #include <switchyard/grpc/status.hpp>
@@ -12,6 +13,8 @@
 namespace switchyard::grpc::test {
 namespace {
 
+using namespace std::string_view_literals;
+using http2::FrameType;
 using testing::AllOf;
 using testing::ElementsAre;
 using testing::Ge;
@@ -133,6 +136,15 @@ protected:
     EXPECT_EQ(dialled.address, "10.0.0.1:8300");
     EXPECT_EQ(dialled.tag, 8);
     dial.connected(dialled, open(kInternal).release());
+  }
+
+  /// The next dial comes to a server that the test plays, which has read the first call's headers.
+  Http2Peer play_server() {
+    auto [ours, theirs] = peer::socket_pair();
+    dial.connected(dial.take(), ours.release());
+    Http2Peer server{std::move(theirs), http2::Side::Server};
+    EXPECT_TRUE(server.find(FrameType::Headers));
+    return server;
   }
 
   peer::FakeDial dial{host};
@@ -298,22 +310,79 @@ TEST_F(Outgoing, DialsAgainWhenTheConnectionHasBroken) {
   EXPECT_EQ(second.wait().message, "there again");
 }
 
-TEST_F(Outgoing, LeavesAServerThatGoesAway) {
+// As one does whose gRPC is swapped, however young the connection.
+TEST_F(Outgoing, LeavesAServerThatGoesAwayWithoutAFailedCall) {
+  Stream running;
+  start(running, "/test.Service/ServerStream", SY_GRPC_SERVER_STREAMING, {});
+  auto server = play_server();
+  server.begin_answer(1);
+  server.send(FrameType::GoAway, 0, 0, "\x7f\xff\xff\xff\0\0\0\0"sv);
+  server.send(FrameType::Data, 0, 1, "\0\0\0\0\1!"sv);
+  EXPECT_EQ(running.receive(), SY_OK);
+  EXPECT_EQ(running.received.wait().message, "!");
+
+  Answer next;
+  ASSERT_EQ(ask(next), SY_OK);
+  connect(); // at once
+  finish(service.take().call, SY_GRPC_OK);
+  EXPECT_TRUE(next.wait().status.ok());
+  server.end_answer(1);
+  EXPECT_TRUE(running.wait().status.ok());
+}
+
+TEST_F(Outgoing, WaitsBeforeItDialsAServerAgainThatOnlyGoesAway) {
   Answer first;
   ASSERT_EQ(ask(first), SY_OK);
-  connect();
-  finish(service.take().call, SY_GRPC_OK);
-  EXPECT_TRUE(first.wait().status.ok());
-  advance(11 * kSecond);
+  auto server = play_server();
+  server.send(FrameType::GoAway, 0, 0, "\0\0\0\0\0\0\0\0"sv);
+  server.socket().close();
+  EXPECT_EQ(first.wait().status.code, SY_GRPC_UNAVAILABLE);
   Answer second;
   ASSERT_EQ(ask(second), SY_OK);
-  finish(service.take().call, SY_GRPC_UNAVAILABLE);
-  EXPECT_EQ(second.wait().status.code, SY_GRPC_UNAVAILABLE);
-  Answer third;
-  ASSERT_EQ(ask(third), SY_OK);
-  connect(); // at once, as the last one has lasted
-  finish(service.take().call, SY_GRPC_OK);
-  EXPECT_TRUE(third.wait().status.ok());
+  settle();
+  EXPECT_EQ(dial.waiting(), 0u);
+  table->close(instance, channel);
+  EXPECT_EQ(second.wait().status.code, SY_GRPC_CANCELLED);
+}
+
+TEST_F(Outgoing, TakesNoDamagedAnswerForAGoodOne) {
+  const struct {
+    const char* name;
+    std::string_view data;
+    std::string_view status; ///< empty: it does not come to that
+    sy_grpc_code code;
+  } cases[] = {
+      {"one message", "\0\0\0\0\1!"sv, "0", SY_GRPC_OK},
+      {"none", "", "0", SY_GRPC_INTERNAL},
+      {"half of one", "\0\0\0\0\2!"sv, "0", SY_GRPC_INTERNAL},
+      {"two", "\0\0\0\0\1!\0\0\0\0\1?"sv, "0", SY_GRPC_INTERNAL},
+      {"a code that is none", "", "99", SY_GRPC_UNKNOWN},
+      {"a compressed one", "\1\0\0\0\1!"sv, "", SY_GRPC_UNAVAILABLE},
+      {"the beginning of a gigabyte", "\0\x40\0\0\0"sv, "", SY_GRPC_UNAVAILABLE},
+  };
+
+  for (const auto& c : cases) {
+    SCOPED_TRACE(c.name);
+    channel = open_channel();
+    Answer answer;
+    ASSERT_EQ(ask(answer), SY_OK);
+    auto server = play_server();
+    server.begin_answer(1);
+    server.send(FrameType::Data, 0, 1, c.data);
+    if (!c.status.empty()) server.end_answer(1, c.status);
+    const auto ended = answer.wait();
+    EXPECT_EQ(ended.status.code, c.code) << ended.status.message;
+    EXPECT_EQ(ended.message, c.code == SY_GRPC_OK ? "!" : "");
+  }
+}
+
+TEST_F(Outgoing, EndsAStreamWhoseMessageComesWithoutHeaders) {
+  Stream stream;
+  start(stream, "/test.Service/ServerStream", SY_GRPC_SERVER_STREAMING, {});
+  auto server = play_server();
+  server.send(FrameType::Data, 0, 1, "\0\0\0\0\1!"sv);
+  server.end_answer(1);
+  EXPECT_EQ(stream.wait().status.code, SY_GRPC_INTERNAL);
 }
 
 TEST_F(Outgoing, CancelsAStreamWhereverItIs) {
