@@ -134,7 +134,10 @@ void add_swap(CLI::App& plugin, Order& order) {
       ->type_name("NAME")
       ->required();
   swap->add_option("file", wanted.library, "The new version [the configuration's library]")
-      ->type_name("FILE");
+      ->type_name("FILE")
+      ->check([](const std::string& file) {
+        return file.empty() ? "is empty; leave it out for the configuration's library" : "";
+      });
   swap->add_flag(
       "--dry-run", wanted.dry_run, "Only try the new version, and say what the swap would meet");
   auto* canary = swap->add_option(

@@ -7,8 +7,8 @@
 #include <boost/json/object.hpp>
 
 #include <fstream>
-#include <iterator>
 #include <span>
+#include <sstream>
 
 namespace switchyard::host {
 
@@ -24,10 +24,10 @@ ExitCode plugin_hash(Output output, const std::string& file) {
 }
 
 ExitCode plugin_sign(Output output, const std::string& file, const std::string& key) {
-  std::ifstream input{file, std::ios::binary};
-  const std::string bytes{std::istreambuf_iterator<char>{input}, {}};
-  if (!input || bytes.empty())
-    return report(output, kFailed, file + " cannot be read, or is empty");
+  std::ostringstream read; // which takes what a directory throws
+  read << std::ifstream{file, std::ios::binary}.rdbuf();
+  const auto bytes = read.str();
+  if (!read) return report(output, kFailed, file + " cannot be read, or is empty");
   const auto signature = sign(std::as_bytes(std::span{bytes}), key);
   if (!signature) return report(output, kFailed, "key " + key + ": " + signature.error().clause);
   const auto path = file + ".sig";

@@ -4,6 +4,7 @@
 
 #include <boost/json/object.hpp>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <system_error>
@@ -19,7 +20,21 @@ std::string as_the_server_finds_it(const std::string& file) {
   if (file.find('/') == std::string::npos) return file;
   std::error_code unknown;
   const auto path = std::filesystem::absolute(file, unknown);
-  return unknown ? file : path.lexically_normal().string();
+  if (unknown) return file;
+  // Behind a symbolic link ".." is not what it looks like.
+  const auto climbs = std::ranges::find(path, "..") != path.end();
+  return (climbs ? path : path.lexically_normal()).string();
+}
+
+/// A fix that lies here is not to look as if it were in service.
+void tell_of_namesake(const std::string& file) {
+  std::error_code none;
+  if (file.find('/') != std::string::npos || !std::filesystem::is_regular_file(file, none)) return;
+  std::fprintf(
+      stderr,
+      "note: %s is looked for in the server's plugin directory; the file here is ./%s\n",
+      file.c_str(),
+      file.c_str());
 }
 
 /// Shows the phases as they pass.
@@ -46,6 +61,7 @@ ExitCode plugin_swap(const Target& target, const SwapOrder& order) {
     }
     return kDone;
   };
+  tell_of_namesake(order.library);
   json::object request{
       {"command", "plugin.swap"},
       {"name", order.name},

@@ -51,6 +51,10 @@ class Trust(VersionCase):
         for file in (self.good, self.other):
             command("plugin", "sign", file, "--key", key)
 
+    def test_a_directory_is_not_signed(self):
+        key, _ = self.trust_a_new_key()
+        self.assertIn("cannot be read", command("plugin", "sign", self.directory, "--key", key, expected=1))
+
     def test_a_swapped_version_takes_its_new_signature_along(self):
         self.sign_all_with_a_new_key()
         process = self.start()
