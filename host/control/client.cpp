@@ -37,6 +37,8 @@ private:
 };
 
 ControlFailure cannot_connect(const std::string& path) {
+  if (errno == EAGAIN) // its queue has been full for all of the time
+    return {Kind::Silent, "the server at " + path + " does not answer: it takes no connection"};
   if (errno == EACCES || errno == EPERM) {
     return {Kind::Refused, "the control socket " + path + " belongs to another user"};
   }
@@ -68,6 +70,14 @@ bool limit_to(std::chrono::milliseconds timeout, int descriptor) {
       std::chrono::duration_cast<std::chrono::microseconds>(timeout - seconds).count()};
   return setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) == 0 &&
          setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0;
+}
+
+bool connect_to(const sockaddr* address, int descriptor) {
+  // With a time limit it is not resumed when the process has been stopped and goes on.
+  while (connect(descriptor, address, sizeof(sockaddr_un)) != 0) {
+    if (errno != EINTR) return false;
+  }
+  return true;
 }
 
 bool send_all(int descriptor, std::string_view bytes) {
@@ -121,8 +131,7 @@ boost::system::result<boost::json::object, ControlFailure> follow(
   if (!address) return ControlFailure{Kind::NoServer, address.error()};
 
   const Socket socket;
-  if (!limit_to(timeout, socket.get()) ||
-      connect(socket.get(), address->get(), sizeof(sockaddr_un)) != 0) {
+  if (!limit_to(timeout, socket.get()) || !connect_to(address->get(), socket.get())) {
     return cannot_connect(path);
   }
 
@@ -136,7 +145,9 @@ boost::system::result<boost::json::object, ControlFailure> follow(
           "the server at " + path + " has ended before it answered; its log says why"};
     }
     boost::system::error_code malformed;
-    const auto value = boost::json::parse(line, malformed);
+    boost::json::parse_options options;
+    options.allow_invalid_utf8 = true; // paths and addresses are bytes
+    const auto value = boost::json::parse(line, malformed, {}, options);
     if (malformed || !value.is_object() || line.back() != '\n') {
       return ControlFailure{Kind::Silent, "what answers at " + path + " is no switchyard"};
     }

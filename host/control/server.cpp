@@ -209,6 +209,10 @@ boost::system::result<std::unique_ptr<ControlServer>, std::string> ControlServer
 
 ControlServer::ControlServer(std::shared_ptr<State> state) : state_{std::move(state)} {}
 
+bool ControlServer::is_there() const {
+  return state_->file->is_there();
+}
+
 ControlServer::~ControlServer() {
   state_->dispatch = nullptr;
   state_->file.reset();

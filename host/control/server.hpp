@@ -46,6 +46,9 @@ public:
   ControlServer(const ControlServer&) = delete;
   ControlServer& operator=(const ControlServer&) = delete;
 
+  /// False when its path leads to nothing, or to something else.
+  [[nodiscard]] bool is_there() const;
+
 private:
   struct State;
   struct Client;

@@ -40,7 +40,6 @@ boost::system::result<SocketFile, std::string> SocketFile::listen(const std::str
   if (lock < 0) return failed("create the lock", lock_path);
   SocketFile file{path, lock};
   if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
-    file.path_.clear(); // it is another one's
     if (errno != EWOULDBLOCK) return failed("lock", lock_path);
     return "another server has the control socket " + path +
            "; stop it, or give this one its own host.data_dir or host.control_socket";
@@ -51,7 +50,6 @@ boost::system::result<SocketFile, std::string> SocketFile::listen(const std::str
 
   if (lstat(path.c_str(), &status) == 0) {
     if (!S_ISSOCK(status.st_mode)) {
-      file.path_.clear();
       return path + " is in the way of the control socket; remove it, or set host.control_socket";
     }
     unlink(path.c_str());
@@ -60,6 +58,8 @@ boost::system::result<SocketFile, std::string> SocketFile::listen(const std::str
   file.socket_ = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (file.socket_ < 0) return failed("create", path);
   if (bind(file.socket_, address->get(), sizeof(sockaddr_un)) != 0) return failed("create", path);
+  if (lstat(path.c_str(), &status) != 0) return failed("create", path);
+  file.identity_ = {status.st_dev, status.st_ino};
   // Nobody can connect before listen, so that the mode is right from the first moment.
   if (chmod(path.c_str(), 0600) != 0) return failed("protect", path);
   if (::listen(file.socket_, kBacklog) != 0) return failed("listen on", path);
@@ -69,12 +69,20 @@ boost::system::result<SocketFile, std::string> SocketFile::listen(const std::str
 SocketFile::SocketFile(SocketFile&& other) noexcept
     : path_{std::exchange(other.path_, {})},
       lock_{std::exchange(other.lock_, -1)},
-      socket_{std::exchange(other.socket_, -1)} {}
+      socket_{std::exchange(other.socket_, -1)},
+      identity_{other.identity_} {}
 
 SocketFile::~SocketFile() {
-  if (!path_.empty()) unlink(path_.c_str());
+  if (is_there()) unlink(path_.c_str());
   if (socket_ >= 0) close(socket_);
   if (lock_ >= 0) close(lock_);
+}
+
+bool SocketFile::is_there() const {
+  struct stat status {};
+
+  if (lstat(path_.c_str(), &status) != 0) return errno != ENOENT;
+  return identity_ == std::pair{status.st_dev, status.st_ino};
 }
 
 int SocketFile::take_socket() noexcept {

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <boost/system/result.hpp>
+#include <sys/types.h>
 
 #include <string>
+#include <utility>
 
 namespace switchyard::host {
 
@@ -22,12 +24,16 @@ public:
   /// Gives the listening socket (close-on-exec) to the caller.
   [[nodiscard]] int take_socket() noexcept;
 
+  /// False when its path leads to nothing, or to something else; true when that cannot be seen.
+  [[nodiscard]] bool is_there() const;
+
 private:
   SocketFile(std::string path, int lock) : path_{std::move(path)}, lock_{lock} {}
 
   std::string path_;
   int lock_;
   int socket_ = -1;
+  std::pair<dev_t, ino_t> identity_{}; ///< of the file, once it is made
 };
 
 } // namespace switchyard::host

@@ -20,6 +20,7 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
+#include <filesystem>
 #include <utility>
 
 namespace switchyard::host {
@@ -188,6 +189,9 @@ void Reloads::Reload::step() {
 
 /// The file, and what follows from it.
 Reloads::Reload::Fault Reloads::Reload::read() {
+  std::error_code told_below;
+  if (std::filesystem::is_other(config().file, told_below)) // a pipe would keep this thread
+    return config().file + " is no regular file, and is read at the start only";
   auto loaded = load(config().file);
   if (!loaded) {
     auto text = describe(loaded.error());

@@ -60,8 +60,29 @@ bool is_same(const std::string& one, const std::string& other) {
   namespace fs = std::filesystem;
   std::error_code hidden;
   const bool same = fs::equivalent(one, other, hidden);
-  return hidden ? fs::absolute(one).lexically_normal() == fs::absolute(other).lexically_normal()
-                : same;
+  if (!hidden) return same;
+  std::error_code gone; // the working directory
+  const auto named = fs::absolute(one, gone).lexically_normal();
+  return !gone && named == fs::absolute(other, gone).lexically_normal();
+}
+
+/// Whoever has meant `"dry_run": "true"` is not to get what happens without it.
+std::optional<std::string> mistaken(const json::object& request) {
+  const auto command = text(request, "command");
+  if (command != "reload" && !command.starts_with("plugin.") && !command.starts_with("cluster."))
+    return std::nullopt;
+  for (const std::string key : {"dry_run", "keep", "discard", "or_later", "voter"}) {
+    const auto* value = request.if_contains(key);
+    if (value != nullptr && !value->is_bool()) return '"' + key + "\" takes true or false";
+  }
+  for (const std::string key : {"name", "library", "file", "id", "address"}) {
+    const auto* value = request.if_contains(key);
+    if (value == nullptr) continue;
+    if (!value->is_string() || value->get_string().find('\0') != json::string::npos)
+      return '"' + key + "\" takes a string without NUL";
+  }
+  if (flag(request, "keep") && flag(request, "discard")) return R"("keep" excludes "discard")";
+  return std::nullopt;
 }
 
 bool is_about(const json::object& reload, const Config& config) {
@@ -162,17 +183,7 @@ public:
     std::error_code error;
     std::filesystem::create_directories(directory, error);
     if (error) return "host.data_dir " + directory + " cannot be made: " + error.message();
-    auto socket = ControlServer::listen(
-        *context_, control_socket(config_.host), [this](const json::object& request) {
-          if (!swaps_) return ControlReply{failure("the server is starting or stopping")};
-          if (const auto why = reload_waits(); why && may_come_later(request, config_)) {
-            hang_up();
-            return ControlReply{json::object{{"postponed", *why}}};
-          }
-          return answer(server_, *swaps_, *reloads_, *records_, *cluster_, *plugins_, request);
-        });
-    if (!socket) return socket.error();
-    socket_ = std::move(*socket);
+    if (auto problem = open_socket()) return problem;
     // What a swap or a crash leaves there is for one server.
     held_ = FileDescriptor{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (::flock(held_.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return std::nullopt;
@@ -248,6 +259,36 @@ public:
   }
 
 private:
+  std::optional<std::string> open_socket() {
+    auto socket = ControlServer::listen(
+        *context_, control_socket(config_.host), std::bind_front(&Control::dispatch, this));
+    if (!socket) return socket.error();
+    socket_ = std::move(*socket);
+    return std::nullopt;
+  }
+
+  ControlReply dispatch(const json::object& request) {
+    if (!swaps_) return failure("the server is starting or stopping");
+    if (const auto mistake = mistaken(request)) return failure(*mistake);
+    if (const auto why = reload_waits(); why && may_come_later(request, config_)) {
+      hang_up();
+      return json::object{{"postponed", *why}};
+    }
+    return answer(server_, *swaps_, *reloads_, *records_, *cluster_, *plugins_, request);
+  }
+
+  /// Somebody has cleaned up, and there would be no swap until a restart. A directory that has gone
+  /// is not made again.
+  void keep_socket() {
+    if (socket_ && socket_->is_there()) return;
+    const std::filesystem::path path = control_socket(config_.host);
+    if (std::exchange(socket_, nullptr))
+      log_->error("the control socket has gone: {}", path.native());
+    std::error_code none;
+    if (path.has_parent_path() && !std::filesystem::exists(path.parent_path(), none)) return;
+    if (!open_socket()) log_->warn("the control socket is there again");
+  }
+
   void look_after() {
     look_.expires_after(LoopWatch::kInterval);
     look_.async_wait([this](boost::system::error_code) {
@@ -255,6 +296,7 @@ private:
       if (!reloads_->under_way()) server_.look_at_plugins();
       if (watched_ && !server_.stuck_loop()) tell_supervisor("WATCHDOG=1");
       save_records();
+      keep_socket();
       look_after();
     });
   }
@@ -324,7 +366,9 @@ private:
     reloads_->end();
     swaps_->end();
     // Shared with a plugin that drains too late and then tells nobody.
-    server_.begin_drain([context = context_] { context->stop(); });
+    // Posted: whoever waits for a swap that has just been ended is told first.
+    server_.begin_drain(
+        [context = context_] { net::post(*context, [&ended = *context] { ended.stop(); }); });
     deadline_.expires_after(config_.limits.drain_timeout);
     deadline_.async_wait([this](boost::system::error_code) {
       server_.cut_short();

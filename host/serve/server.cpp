@@ -207,6 +207,13 @@ std::vector<std::string> Server::judge(
     where.push_back(
         next.file + ':' + std::to_string(next.tls->place.line) + ": " + made->tls->outdated(now));
   }
+  const auto dials_tls = [](const Config& of) { return of.tls && of.tls->verify_outgoing; };
+  if (dials_tls(next) && !dials_tls(config_)) {
+    warnings.emplace_back(
+        "tls.verify_outgoing holds for new connections; those that are open stay in clear until "
+        "the plugin that has dialled them is swapped (\"switchyard plugin swap NAME\": netrpc, "
+        "raft)");
+  }
   return problems;
 }
 

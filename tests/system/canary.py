@@ -125,6 +125,12 @@ class Canaries(Swap):
             Canary(self, server, "swapped", version("swapped_hang_in_drain"), 1)
         self.assertRegex(server.log, r"(?s)drain cut short.*generation 2 did not drain within 100 ms.*unloaded generation=2", "it was waited for")
 
+    def test_tells_who_has_asked_for_it_that_the_server_stops(self):
+        for _ in range(5):
+            with serving_good() as server:
+                canary = Canary(self, server, "swapped", version("swapped_good"), 1)
+            self.assertIn("the server stops", canary.refusal())
+
     def test_goes_on_without_who_has_asked_for_it(self):
         with serving_good() as server:
             Canary(self, server, "swapped", version("swapped_thread_local"), 50).kill()

@@ -164,6 +164,10 @@ class Reload(unittest.TestCase):
         self.server.signal(signal.SIGHUP)
         self.server.wait_for_line(expected, since=seen)
 
+    def test_says_what_verify_outgoing_leaves_in_clear(self):
+        self.server.file.write_text(self.server.file.read_text().replace("[tls]\n", "[tls]\nverify_outgoing = true\n"))
+        self.hang_up("stay in clear")
+
     def test_new_connections_get_the_new_certificate(self):
         before = self.encrypted()
         wire.ping(before, opening=bytes([RPC]))
@@ -437,6 +441,43 @@ class Drain(unittest.TestCase):
             self.assertEqual(server.wait(), 0)
             self.assertFalse(server.socket.exists())
             self.assertIn(str(server.socket), command("status", "--socket", server.socket, expected=3))
+
+
+class ControlSocket(unittest.TestCase):
+    def test_comes_back_when_it_is_deleted(self):
+        with Server() as server:
+            server.socket.unlink()
+            server.wait_for_line("the control socket is there again")
+            self.assertEqual(server.status()["pid"], server.pid)
+
+    def test_of_another_server_is_left_alone(self):
+        with tempfile.TemporaryDirectory(prefix="sy-") as scratch:
+            path = pathlib.Path(scratch) / "run" / "control.sock"
+            with Server(host={"control_socket": path}) as first:
+                path.parent.rename(path.parent.with_name("wiped"))
+                first.wait_for_line("the control socket has gone")
+                first.signal(signal.SIGSTOP)  # or it would take its path again
+                self.addCleanup((second := Server(host={"control_socket": path})).stop)
+                first.signal(signal.SIGCONT)
+            self.assertIn(str(second.pid), command("status", "--socket", path))
+
+    def test_does_nothing_for_a_request_of_other_types(self):
+        with Server() as server:
+            for mistake in ({"dry_run": "true"}, {"library": ["netrpc.so"]}, {"library": "netrpc.so\0.new"}):
+                self.assertIn("takes", server.ask("plugin.swap", name="netrpc", **mistake)["error"])
+            self.assertIn("is empty", command("plugin", "swap", "netrpc", "", "--socket", server.socket, expected=2))
+            self.assertEqual(server.status()["plugins"][0]["generation"], 1)
+
+    def test_a_reload_of_another_file_is_refused_without_a_working_directory(self):
+        with Server(under=["sh", "-c", 'cd "$(mktemp -d)" && rmdir "$PWD" && exec "$@"', "sh"]) as server:
+            server.file.unlink()
+            self.assertIn("this server follows", server.ask("reload", file="other.toml")["error"])
+
+    def test_no_reload_waits_for_a_pipe(self):
+        with Server() as server:
+            server.file.unlink()
+            os.mkfifo(server.file)
+            self.assertIn("is no regular file", command("reload", "--socket", server.socket, expected=1))
 
 
 if __name__ == "__main__":

@@ -69,12 +69,12 @@ class Server(Process):
                 self.addresses[said["name"]] = (ip.strip("[]"), int(port))
         self.address = next(iter(self.addresses.values()))
 
-    def ask(self, what):
+    def ask(self, what, **more):
         """The answer of the control socket, without a process in between: tests ask often."""
         with socket.socket(socket.AF_UNIX) as control:
             control.settimeout(START)
             control.connect(str(self.socket))
-            control.sendall(json.dumps({"command": what}).encode() + b"\n")
+            control.sendall(json.dumps({"command": what, **more}).encode() + b"\n")
             return json.loads(control.makefile().readline())
 
     def descriptors_at_rest(self):
