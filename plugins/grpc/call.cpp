@@ -160,8 +160,9 @@ void Call::start(
 
 /// Begins operations, of which each type is in flight once at most.
 void Call::run(std::span<const grpc_op> operations, Completion& completion) {
-  const auto error = grpc_call_start_batch(
-      incoming_.call(), operations.data(), operations.size(), completion.tag(), nullptr);
+  auto* const call = incoming_.call();
+  const auto error =
+      grpc_call_start_batch(call, operations.data(), operations.size(), completion.tag(), nullptr);
   BOOST_VERIFY(error == GRPC_CALL_OK);
 }
 

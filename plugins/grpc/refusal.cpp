@@ -18,12 +18,9 @@ void Refusal::start(
   operations[1].data.send_status_from_server.status_details = &text;
   operations[2].op = GRPC_OP_RECV_CLOSE_ON_SERVER;
   operations[2].data.recv_close_on_server.cancelled = &refusal->cancelled_;
+  auto* const call = refusal->incoming_.call();
   const auto error = grpc_call_start_batch(
-      refusal->incoming_.call(),
-      operations.data(),
-      operations.size(),
-      refusal->sent_.tag(),
-      nullptr);
+      call, operations.data(), operations.size(), refusal->sent_.tag(), nullptr);
   BOOST_VERIFY(error == GRPC_CALL_OK);
   grpc_slice_unref(text);
 }
