@@ -92,6 +92,17 @@ class RudePeer(unittest.TestCase):
             if kind == APPEND_ENTRIES:
                 connection.sendall(empty)
 
+    def test_one_that_was_removed_and_stays_keeps_no_connection(self):
+        node = self.lead(io_timeout="1s")
+        before = node.server.descriptors()
+        other = Ours("b", node.directory).start()
+        self.addCleanup(other.kill)
+        node.ask(f"addnonvoter b {other.address}")
+        until(lambda: other.sum() == node.sum(), "it follows")
+        self.assertGreater(node.server.descriptors(), before)
+        node.ask("remove b")
+        until(lambda: node.server.descriptors() <= before, "they are closed")
+
 
 if __name__ == "__main__":
     unittest.main()

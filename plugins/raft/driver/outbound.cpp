@@ -41,17 +41,19 @@ void Outbound::push(Outgoing request) {
                           !std::holds_alternative<SendSnapshot>(request.message);
   requests_.push_back({std::move(request), all_.node->now() + timeout});
   ++unsent_;
+  unused_at_ = all_.node->now() + settings.io_timeout;
   if (impossible) return fail(SY_CLOSE_INTERNAL); // gone from the log: what follows does not fit
   if (!connection_) return dial();
   write();
 }
 
 Time Outbound::next_deadline() const noexcept {
-  return requests_.empty() ? Time::max() : requests_.front().deadline;
+  if (!requests_.empty()) return requests_.front().deadline;
+  return connection_ ? unused_at_ : Time::max();
 }
 
 void Outbound::advance(Time now) {
-  if (next_deadline() <= now) fail(SY_CLOSE_TIMED_OUT);
+  if (next_deadline() <= now) fail(requests_.empty() ? SY_CLOSE_FINISHED : SY_CLOSE_TIMED_OUT);
 }
 
 void Outbound::fail(sy_close_reason reason, std::string_view why) {

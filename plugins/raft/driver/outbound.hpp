@@ -29,7 +29,8 @@ public:
   /// operators.
   void fail(sy_close_reason reason, std::string_view why = {});
 
-  /// Fails when the oldest request is overdue.
+  /// Fails when the oldest request is overdue, and closes a connection that has had none for
+  /// `io_timeout`: its server may have left the cluster.
   void advance(Time now);
 
   [[nodiscard]] Time next_deadline() const noexcept;
@@ -65,6 +66,7 @@ private:
   bool waiting_ = false;
   std::deque<Request> requests_; ///< without their answer
   std::size_t unsent_ = 0;       ///< of requests_, at its end
+  Time unused_at_{};
   Bytes output_;
   Bytes input_;
   std::optional<raftwire::AnswerExtent> extent_;
