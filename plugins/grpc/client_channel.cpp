@@ -21,8 +21,11 @@ using std::chrono::nanoseconds;
 constexpr std::size_t kWaitingMax = 1000; // calls of one channel without a connection
 constexpr std::uint64_t kReceiveDefault = 4U << 20;
 constexpr nanoseconds kLasted = std::chrono::seconds{10}; // then a connection was a good one
-constexpr std::uint64_t kLinger = 2'000'000'000;          // ns for the last bytes to the server
-constexpr int kPingTimeout = 20'000;                      // ms for the answer to a keepalive ping
+// A connection without a call is kept as long as netrpc's. Its channel may be one that nobody can
+// close any more: of a generation that was replaced, and taken back.
+constexpr nanoseconds kUnusedMax = std::chrono::seconds{120};
+constexpr std::uint64_t kLinger = 2'000'000'000; // ns for the last bytes to the server
+constexpr int kPingTimeout = 20'000;             // ms for the answer to a keepalive ping
 
 // A message above max_receive fails its call, but gRPC collects it first. One that is above by more
 // than this ends its connection instead.
@@ -162,6 +165,7 @@ void ClientChannel::left(ClientCall& call) {
     const std::lock_guard lock{mutex_};
     calls_.erase(&call);
   }
+  used_ = now();
   look();
 }
 
@@ -191,6 +195,7 @@ void ClientChannel::look() {
   }
   const auto waits = end_waiting(now());
   if (!closed) {
+    if (quiet && !links_.empty() && now() >= used_ + kUnusedMax) give_up(links_.back());
     if (waits && dialling_ == nullptr && now() >= next_dial_) dial();
     return set_timer();
   }
@@ -272,6 +277,7 @@ bool ClientChannel::connect(sy_connection* wire) {
     return false;
   }
   link.connection = speak(ends[1]);
+  used_ = now();
 
   std::vector<ClientCall*> begun;
   {
@@ -359,11 +365,11 @@ void ClientChannel::set_timer() {
   auto due = nanoseconds::max();
   {
     const std::lock_guard lock{mutex_};
-    if (waiting_.empty()) return;
+    if (calls_.empty() && connection_) due = used_ + kUnusedMax;
+    if (!waiting_.empty() && dialling_ == nullptr) due = next_dial_;
     for (const auto* call : waiting_)
       due = std::min(due, call->due());
   }
-  if (dialling_ == nullptr) due = std::min(due, next_dial_);
   if (due == nanoseconds::max()) return;
   const auto status = environment_.loops.start_timer(
       environment_.host.get(),

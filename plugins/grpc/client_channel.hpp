@@ -156,8 +156,9 @@ private:
   std::minstd_rand random_;
   Backoff backoff_;
   std::chrono::nanoseconds next_dial_{0};
+  std::chrono::nanoseconds used_{0}; ///< when a connection has begun last, or a call has ended
   Dialling* dialling_ = nullptr;
-  std::list<Link> links_;
+  std::list<Link> links_; ///< only the last may take calls
   sy_timer* timer_ = nullptr;
 };
 

@@ -345,6 +345,25 @@ TEST_F(Outgoing, WaitsBeforeItDialsAServerAgainThatOnlyGoesAway) {
   EXPECT_EQ(second.wait().status.code, SY_GRPC_CANCELLED);
 }
 
+TEST_F(Outgoing, ClosesAConnectionThatIsNotUsed) {
+  Answer first;
+  ASSERT_EQ(ask(first), SY_OK);
+  auto server = play_server();
+  advance(300 * kSecond); // a call is use
+  server.begin_answer(1);
+  server.end_answer(1, "5");
+  EXPECT_EQ(first.wait().status.code, SY_GRPC_NOT_FOUND);
+  settle();
+  advance(120 * kSecond);
+  while (server.next()) {
+  }
+  Answer second;
+  ASSERT_EQ(ask(second), SY_OK);
+  connect();
+  finish(service.take().call, SY_GRPC_OK);
+  EXPECT_TRUE(second.wait().status.ok());
+}
+
 TEST_F(Outgoing, TakesNoDamagedAnswerForAGoodOne) {
   const struct {
     const char* name;
