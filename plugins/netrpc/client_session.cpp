@@ -66,7 +66,6 @@ void ClientSession::abandon(sy_netrpc_invocation& invocation) {
     session().reset(stream->id);
     static_cast<void>(forget(*stream));
   }
-  begin_queued();
   rest_if_unused();
   end_turn();
 }
