@@ -36,8 +36,7 @@ void ClientWalker::from_client(std::span<const std::byte> bytes) {
     if (client_.payload_left != 0) {
       client_.take_payload(bytes);
     } else if (client_.take_header(bytes)) {
-      if (client_.header.type == FrameType::Headers) open_.try_emplace(client_.header.stream);
-      if (client_.header.type == FrameType::RstStream) open_.erase(client_.header.stream);
+      on_client_header(client_.header);
     }
   }
 }
@@ -55,7 +54,16 @@ std::optional<ClientWalker::Fault> ClientWalker::from_server(std::span<const std
   return fault_;
 }
 
+void ClientWalker::on_client_header(const Header& header) {
+  if (header.type == FrameType::RstStream) open_.erase(header.stream);
+  if (header.type != FrameType::Headers) return;
+  open_.try_emplace(header.stream);
+  last_stream_ = std::max(last_stream_, header.stream);
+}
+
 void ClientWalker::on_server_header(const Header& header) {
+  // The client has a stream before it has come by here, and would take a prefix that nobody saw.
+  if (header.type == FrameType::Data && header.stream > last_stream_) fault_ = Fault::Unasked;
   if (header.type == FrameType::GoAway) gone_away_ = true;
   if (header.type == FrameType::Headers && open_.contains(header.stream)) answered_ = true;
   // DATA with any flag ends its call too: gRPC takes no padding, and a server ends with trailers.

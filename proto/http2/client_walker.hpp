@@ -17,6 +17,7 @@ public:
   enum class Fault : std::uint8_t {
     TooLarge,   ///< a message is announced with more than `message_max` bytes
     Compressed, ///< a message is, and the client has offered no compression
+    Unasked,    ///< there is an answer on a stream that the server cannot know of yet
   };
 
   explicit ClientWalker(std::uint32_t message_max) noexcept : message_max_{message_max} {}
@@ -55,6 +56,7 @@ private:
     std::uint8_t prefix = 0; ///< bytes of it that have come
   };
 
+  void on_client_header(const Header& header);
   void on_server_header(const Header& header);
   void on_server_data(std::uint32_t stream, std::span<const std::byte> payload) noexcept;
 
@@ -62,6 +64,7 @@ private:
   Direction client_{.payload_left = kPreface.size()};
   Direction server_;
   std::map<std::uint32_t, Message> open_;
+  std::uint32_t last_stream_ = 0; ///< that the client has opened
   std::optional<Fault> fault_;
   bool answered_ = false;
   bool gone_away_ = false;

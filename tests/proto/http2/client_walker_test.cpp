@@ -37,7 +37,7 @@ TEST(Http2ClientWalker, JudgesMessagesByTheirPrefix) {
       {"around another stream",
        carrying(1, {0, 0, 0}) + carrying(3, {0, 0, 0, 0, 0}) + ping() + carrying(1, {1, 1}),
        Fault::TooLarge},
-      {"on a stream that was never open", carrying(5, {1}), {}},
+      {"on a stream that is not open yet", carrying(5, {0}), Fault::Unasked},
       {"behind its trailers", headers(1, kEndHeaders | kEndStream) + larger, {}},
       {"behind its reset", rst_stream(1) + larger, {}},
   };
