@@ -89,9 +89,16 @@ void ClientCall::start(
         std::chrono::system_clock::now() +
         std::chrono::duration_cast<std::chrono::system_clock::duration>(left));
   }
+  const auto corked = sending_ || no_more_sends_; // the headers go with what waits
+  context_.set_initial_metadata_corked(corked);
   stream_ = ::grpc::GenericStub{connection}.PrepareCall(&context_, method_, &channel_->queue());
-  writing_ = Writing::Headers;
-  stream_->StartCall(ask(written_));
+  if (corked) {
+    stream_->StartCall(nullptr); // which completes nothing
+    write_on();
+  } else {
+    writing_ = Writing::Headers;
+    stream_->StartCall(ask(written_));
+  }
   reading_ = true;
   stream_->ReadInitialMetadata(ask(metadata_read_));
   if (cancelled_) context_.TryCancel();
@@ -306,6 +313,7 @@ void ClientCall::tell_end(void* self) {
   auto* const sent = std::exchange(call->sent_, nullptr);
   lock.unlock();
 
+  if (call->status_.error_code() == ::grpc::StatusCode::UNAVAILABLE) channel->unavailable(*call);
   if (sent != nullptr) sent(call->sent_context_, SY_CANCELLED);
   if (receive) receive->received(receive->context, cancelled ? SY_CANCELLED : SY_CLOSED, {});
   const auto text = call->status_.error_message();

@@ -3,7 +3,6 @@
 #include <plugins/grpc/client_channel.hpp>
 #include <plugins/grpc/metadata.hpp>
 
-#include <boost/assert.hpp>
 #include <grpcpp/create_channel_posix.h>
 #include <grpcpp/support/channel_arguments.h>
 #include <sys/socket.h>
@@ -24,6 +23,9 @@ constexpr nanoseconds kLasted = std::chrono::seconds{10}; // then a connection w
 // A connection without a call is kept as long as netrpc's. Its channel may be one that nobody can
 // close any more: of a generation that was replaced, and taken back.
 constexpr nanoseconds kUnusedMax = std::chrono::seconds{120};
+// For a server whose socket takes nothing; once the channel is closed, one look.
+constexpr nanoseconds kWriteTimeout = std::chrono::seconds{30};
+constexpr nanoseconds kLookInterval = std::chrono::seconds{1}; // while there is a connection
 constexpr std::uint64_t kLinger = 2'000'000'000; // ns for the last bytes to the server
 constexpr int kPingTimeout = 20'000;             // ms for the answer to a keepalive ping
 
@@ -92,8 +94,8 @@ nanoseconds ClientChannel::now() const noexcept {
 }
 
 void ClientChannel::post(sy_callback run, void* context) const noexcept {
-  const auto status = environment_.loops.post(environment_.host.get(), loop_, run, context);
-  BOOST_VERIFY(status == SY_OK); // a channel has gone before stop() returns
+  // Refused only when the host has given the plugin up: then nothing of it ends any more.
+  static_cast<void>(environment_.loops.post(environment_.host.get(), loop_, run, context));
 }
 
 sy_status ClientChannel::begin(
@@ -117,7 +119,7 @@ sy_status ClientChannel::begin(
   auto* const call = new ClientCall{shared_from_this(), request, listener, due};
   if (made != nullptr) *made = call;
   const auto connection = connection_;
-  calls_.insert(call);
+  calls_.emplace(call, connection.get());
   if (!connection) waiting_.push_back(call);
   lock.unlock();
   connection ? call->start(connection, due - began) : look_after_waiting();
@@ -135,7 +137,7 @@ void ClientChannel::drain() {
 void ClientChannel::cancel_endless() {
   {
     const std::lock_guard lock{mutex_};
-    for (auto* call : calls_) {
+    for (const auto& [call, connection] : calls_) {
       if (call->endless()) call->give_up();
     }
   }
@@ -147,7 +149,7 @@ void ClientChannel::close() {
     const std::lock_guard lock{mutex_};
     closed_ = true;
     // Now, not on the loop: whoever closes the channel may end what its connections lead to next.
-    for (auto* call : calls_)
+    for (const auto& [call, connection] : calls_)
       call->give_up();
   }
   look_after_waiting();
@@ -158,6 +160,18 @@ void ClientChannel::look_after_waiting() {
   if (looking_) return;
   looking_ = shared_from_this();
   post(&ClientChannel::looked_for, this);
+}
+
+void ClientChannel::unavailable(ClientCall& call) {
+  const ::grpc::Channel* used = nullptr;
+  {
+    const std::lock_guard lock{mutex_};
+    used = calls_.at(&call);
+  }
+  if (used == nullptr) return;
+  for (auto& link : links_) {
+    if (link.connection.get() == used && now() - link.since >= kLasted) give_up(link);
+  }
 }
 
 void ClientChannel::left(ClientCall& call) {
@@ -193,6 +207,7 @@ void ClientChannel::look() {
     closed_ = closed_ || (draining_ && quiet);
     closed = closed_;
   }
+  end_stuck(closed ? kLookInterval : kWriteTimeout);
   const auto waits = end_waiting(now());
   if (!closed) {
     if (quiet && !links_.empty() && now() >= used_ + kUnusedMax) give_up(links_.back());
@@ -209,6 +224,16 @@ void ClientChannel::look() {
     links_.pop_front();
   }
   if (dialling_ == nullptr) self_.reset(); // `self` is the last, or a call is, or a look to come
+}
+
+/// Neither its deadline nor a cancel ends a call that gRPC has begun to write to such a link.
+void ClientChannel::end_stuck(nanoseconds patience) {
+  links_.remove_if([&](Link& link) {
+    if (link.pump->outward.rest == nullptr || now() - link.took < patience) return false;
+    give_up(link);
+    sy_pump_stop(link.pump, SY_CLOSE_TIMED_OUT);
+    return true;
+  });
 }
 
 /// Ends calls that wait and have no time left, or nobody who wants them. True when some still wait.
@@ -284,6 +309,8 @@ bool ClientChannel::connect(sy_connection* wire) {
     const std::lock_guard lock{mutex_};
     connection_ = link.connection;
     begun = std::exchange(waiting_, {});
+    for (auto* call : begun)
+      calls_[call] = connection_.get();
   }
   const auto at = now();
   for (auto* call : begun)
@@ -338,15 +365,22 @@ ClientChannel::Link::Link(ClientChannel& of, sy_connection* to_server, sy_connec
       since{of.now()},
       walker{static_cast<std::uint32_t>(clamp(of.max_receive_)) + kExcessMax},
       wire{to_server, [this](auto bytes) { return from_server(bytes); }},
-      inner{to_client, [this](auto bytes) { return walker.from_client(bytes), true; }} {}
+      inner{to_client, [this](auto bytes) { return from_client(bytes); }} {}
+
+bool ClientChannel::Link::from_client(std::span<const std::byte> bytes) {
+  took = channel.now();
+  walker.from_client(bytes);
+  return true;
+}
 
 bool ClientChannel::Link::from_server(std::span<const std::byte> bytes) {
   const auto fault = walker.from_server(bytes);
   if (fault || walker.gone_away()) channel.give_up(*this);
   if (!fault) return true;
-  const auto* what = fault == http2::ClientWalker::Fault::TooLarge
-                         ? "announces a message far beyond max_receive"
-                         : "compresses a message unasked";
+  using enum http2::ClientWalker::Fault;
+  const auto* what = fault == TooLarge     ? "announces a message far beyond max_receive"
+                     : fault == Compressed ? "compresses a message unasked"
+                                           : "answers a call that it has not got";
   channel.environment_.host.log(
       SY_LOG_WARN, "closes a connection address=" + channel.address_ + " why=\"it " + what + '"');
   return false;
@@ -362,11 +396,10 @@ void ClientChannel::Link::ended(void* self) {
 
 void ClientChannel::set_timer() {
   stop_timer();
-  auto due = nanoseconds::max();
+  auto due = links_.empty() ? nanoseconds::max() : now() + kLookInterval;
   {
     const std::lock_guard lock{mutex_};
-    if (calls_.empty() && connection_) due = used_ + kUnusedMax;
-    if (!waiting_.empty() && dialling_ == nullptr) due = next_dial_;
+    if (!waiting_.empty() && dialling_ == nullptr) due = std::min(due, next_dial_);
     for (const auto* call : waiting_)
       due = std::min(due, call->due());
   }

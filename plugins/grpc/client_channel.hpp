@@ -19,7 +19,7 @@
 #include <optional>
 #include <random>
 #include <string>
-#include <unordered_set>
+#include <unordered_map>
 #include <vector>
 
 namespace switchyard::grpc {
@@ -48,7 +48,8 @@ struct ClientEnvironment {
 /// Any thread, except where it says loop.
 ///
 /// A server that is going away says so to gRPC, which tells nobody else: the walker sees it first,
-/// and the next call goes over another connection.
+/// and the next call goes over another connection. So does the one behind a call that has failed as
+/// unavailable on a connection that has lasted: gRPC may have given that up, for a ping say.
 class ClientChannel : public std::enable_shared_from_this<ClientChannel> {
 public:
   /// Copies `options`; `loop` is where it lives.
@@ -88,6 +89,9 @@ public:
   /// Something has changed for calls that wait: it is seen to, later.
   void look_after_waiting();
 
+  /// `call` has failed as unavailable, which its maker does not know yet. [loop]
+  void unavailable(ClientCall& call);
+
   /// The maker of `call` has heard its last. [loop]
   void left(ClientCall& call);
 
@@ -108,7 +112,9 @@ private:
     Tap wire;
     Tap inner;
     sy_pump* pump = nullptr;
+    std::chrono::nanoseconds took{0}; ///< when the pump had room for gRPC's bytes last
 
+    [[nodiscard]] bool from_client(std::span<const std::byte> bytes);
     [[nodiscard]] bool from_server(std::span<const std::byte> bytes);
     static void ended(void* self);
   };
@@ -120,6 +126,7 @@ private:
   // [loop]
   static void looked_for(void* self);
   void look();
+  void end_stuck(std::chrono::nanoseconds patience);
   [[nodiscard]] bool end_waiting(std::chrono::nanoseconds now);
   void dial();
   static void dialled(void* dialling, sy_status status, sy_connection* wire, const sy_error* error);
@@ -146,8 +153,8 @@ private:
   std::mutex mutex_;                            ///< of these
   std::shared_ptr<::grpc::Channel> connection_; ///< that takes calls; null: there is none
   std::vector<ClientCall*> waiting_;            ///< for a connection, in their order
-  std::unordered_set<ClientCall*> calls_;       ///< all
-  std::shared_ptr<ClientChannel> looking_;      ///< itself while looked_for() comes
+  std::unordered_map<ClientCall*, const ::grpc::Channel*> calls_; ///< all, with their connection
+  std::shared_ptr<ClientChannel> looking_; ///< itself while looked_for() comes
   bool draining_ = false;
   bool closed_ = false;
 

@@ -310,6 +310,24 @@ TEST_F(Outgoing, DialsAgainWhenTheConnectionHasBroken) {
   EXPECT_EQ(second.wait().message, "there again");
 }
 
+TEST_F(Outgoing, LeavesAConnectionOnWhichACallWasUnavailable) {
+  Answer first;
+  ASSERT_EQ(ask(first), SY_OK);
+  connect();
+  finish(service.take().call, SY_GRPC_OK);
+  EXPECT_TRUE(first.wait().status.ok());
+  advance(11 * kSecond);
+  Answer second;
+  ASSERT_EQ(ask(second), SY_OK);
+  finish(service.take().call, SY_GRPC_UNAVAILABLE);
+  EXPECT_EQ(second.wait().status.code, SY_GRPC_UNAVAILABLE);
+  Answer third;
+  ASSERT_EQ(ask(third), SY_OK);
+  connect(); // at once, as the last one has lasted
+  finish(service.take().call, SY_GRPC_OK);
+  EXPECT_TRUE(third.wait().status.ok());
+}
+
 // As one does whose gRPC is swapped, however young the connection.
 TEST_F(Outgoing, LeavesAServerThatGoesAwayWithoutAFailedCall) {
   Stream running;
@@ -362,6 +380,23 @@ TEST_F(Outgoing, ClosesAConnectionThatIsNotUsed) {
   connect();
   finish(service.take().call, SY_GRPC_OK);
   EXPECT_TRUE(second.wait().status.ok());
+}
+
+TEST_F(Outgoing, EndsACallWhoseServerGrantsAllAndTakesNothing) {
+  Stream stream;
+  start(stream, "/test.Service/Bidi", SY_GRPC_BIDIRECTIONAL, {});
+  auto server = play_server();
+  server.send(FrameType::WindowUpdate, 0, 0, "\x10\0\0\0"sv);
+  server.send(FrameType::WindowUpdate, 0, 1, "\x10\0\0\0"sv);
+  server.begin_answer(1);
+  server.send(FrameType::Data, 0, 1, "\0\0\0\0\0"sv);
+  EXPECT_EQ(stream.receive(), SY_OK);
+  EXPECT_EQ(stream.received.wait().status, SY_OK); // it knows of the windows
+  EXPECT_EQ(stream.send(std::string(2U << 20, 'x')), SY_OK);
+  auto ended = stream.promise.get_future();
+  while (ended.wait_for(std::chrono::milliseconds{10}) != std::future_status::ready)
+    advance(30 * kSecond);
+  EXPECT_EQ(ended.get().status.code, SY_GRPC_UNAVAILABLE);
 }
 
 TEST_F(Outgoing, TakesNoDamagedAnswerForAGoodOne) {
