@@ -265,12 +265,14 @@ sy_status StandIn::ask(Call call, sy_error* error) {
 }
 
 OrRefusal<void> StandIn::last_health() const {
-  using enum RefusalCode;
+  const auto failed = [this](const std::string& why) {
+    return refuse(RefusalCode::CallFailed, plugin_.name, {"health()", why});
+  };
   const std::lock_guard lock{mutex_};
-  if (!standing_.serves) return refuse(CallFailed, plugin_.name, {"health()", no_process()});
+  if (!standing_.serves) return failed(no_process());
   if (health_due_ && *health_due_ <= Clock::now())
-    return refuse(CallHung, plugin_.name, {"health()", duration_text(limit_)});
-  if (health_.status != SY_OK) return refuse(CallFailed, plugin_.name, {"health()", health_.text});
+    return failed("its process has not answered within " + duration_text(limit_));
+  if (health_.status != SY_OK) return failed(health_.text);
   return {};
 }
 

@@ -58,8 +58,8 @@ public:
   /// Has its process asked, and waits for nothing. Any thread.
   virtual void ask_for_health() = 0;
 
-  /// What that has answered last; CallHung while an answer is overdue, and CallFailed while no
-  /// process serves. Any thread.
+  /// What that has answered last; CallFailed also while an answer is overdue, or no process
+  /// serves. Any thread.
   [[nodiscard]] virtual OrRefusal<void> last_health() const = 0;
 };
 

@@ -286,7 +286,10 @@ private:
       log_->error("the control socket has gone: {}", path.native());
     std::error_code none;
     if (path.has_parent_path() && !std::filesystem::exists(path.parent_path(), none)) return;
-    if (!open_socket()) log_->warn("the control socket is there again");
+    const auto problem = open_socket().value_or("");
+    if (problem.empty()) log_->warn("the control socket is there again");
+    if (std::exchange(no_socket_, problem) != problem && !problem.empty())
+      log_->error("{}", problem);
   }
 
   void look_after() {
@@ -389,7 +392,8 @@ private:
   const bool watched_ = std::getenv("WATCHDOG_USEC") != nullptr; ///< sd_watchdog_enabled(3)
   bool draining_ = false;
   std::unique_ptr<ControlServer> socket_;
-  FileDescriptor held_; ///< host.data_dir, locked
+  std::string no_socket_; ///< why, as logged
+  FileDescriptor held_;   ///< host.data_dir, locked
   std::optional<SwapRecords> records_;
   std::string unsaved_; ///< of them, as logged
   std::optional<Swaps> swaps_;

@@ -260,7 +260,7 @@ class Ends(unittest.TestCase):
         with Server(plugins=ECHO, limits={"control_timeout": "4s" if SANITIZED else "2s"}) as server:
             pid = process_of(server)
             os.kill(pid, signal.SIGSTOP)
-            server.wait_for_line(r"plugin.echo: not well: .*health.. did not return within")
+            server.wait_for_line(r"plugin.echo: not well: .*its process has not answered within")
             self.assertFalse(server.status()["ready"])
             os.kill(pid, signal.SIGCONT)
             server.wait_for_line("plugin.echo: well again")
