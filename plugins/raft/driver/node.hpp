@@ -242,7 +242,7 @@ private:
   void carry_out(CallDone& action, Effects& effects);
   void carry_out(LeaderChanged& action, Effects& effects);
   void carry_out(Violation& action, Effects& effects);
-  [[nodiscard]] bool gather(const Replicate& message, Outgoing& into);
+  void gather(const Replicate& message, Outgoing& into);
   void deliver(Delivery delivery);
 
   // node_calls.cpp

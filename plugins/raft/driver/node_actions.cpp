@@ -87,14 +87,14 @@ void Node::carry_out(DropSnapshot& action, Effects&) {
   files_.post([this, meta = receipt.mapped()->meta] { remove_received(meta); });
 }
 
-/// Encodes what is in memory; of the rest, says where it lies. False: it cannot be sent.
-bool Node::gather(const Replicate& message, Outgoing& into) {
+/// Encodes what is in memory; of the rest, says where it lies. Nothing: it cannot be sent.
+void Node::gather(const Replicate& message, Outgoing& into) {
   std::vector<raftwire::Entry> entries;
   entries.reserve(message.count);
   const auto first = message.previous_index + 1;
   if (message.count > 0 &&
       (first < log_->first_index() || first + message.count - 1 > log_->last_index())) {
-    return false;
+    return;
   }
   for (std::uint32_t i = 0; i < message.count; ++i) {
     const auto entry = log_->recent(first + i);
@@ -103,19 +103,23 @@ bool Node::gather(const Replicate& message, Outgoing& into) {
   }
   if (entries.size() == message.count) {
     into.bytes = encode_entries(message, header(), settings_.core.address, std::move(entries));
-    return true;
+    return;
   }
-  for (std::uint32_t i = 0; i < message.count; ++i)
-    into.places.push_back(log_->place(first + i));
-  // One that is not written yet has no file that could be read.
-  return std::ranges::all_of(
-      into.places, [](const auto& place) { return place.segment->file != nullptr; });
+  const auto rest = std::make_shared<std::vector<StoredEntry>>();
+  for (auto index = first; index < first + message.count; ++index) {
+    if (const auto entry = log_->recent(index)) {
+      rest->push_back(StoredEntry::copy_of(*entry));
+    } else {
+      into.places.push_back(log_->place(index));
+    }
+  }
+  into.rest = rest;
 }
 
 void Node::carry_out(Send& action, Effects&) {
   Outgoing out{action.id, std::move(action.server), std::move(action.address), {}, {}, {}};
   if (const auto* entries = std::get_if<Replicate>(&action.message)) {
-    if (!gather(*entries, out)) out.places.clear();
+    gather(*entries, out);
   } else if (!std::holds_alternative<SendSnapshot>(action.message)) {
     out.bytes = encode(action.message, header(), settings_.core.address);
   }

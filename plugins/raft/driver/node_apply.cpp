@@ -1,6 +1,7 @@
 // Calling the state machine.
 #include <switchyard/bytes.hpp>
 
+#include <plugins/raft/driver/foreign_mark.hpp>
 #include <plugins/raft/driver/node.hpp>
 
 #include <boost/assert.hpp>
@@ -99,6 +100,8 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
       at = machine->applied();
     }
   }
+  const ForeignMark foreign{*disk_, at.value_or(0)};
+  const auto marked = foreign.is_there();
   lock.lock();
   if (machine_ != machine || ending_) return false;
   if (status == SY_REVOKED || !at) {
@@ -113,10 +116,16 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
     machine_has(at, snapshot->meta().index);
     return false;
   }
-  if (*at > core_->log().last_index()) {
+  if (const auto last = core_->log().last_index(); marked || *at > last) {
+    lock.unlock();
+    foreign.make();
+    lock.lock();
+    if (machine_ != machine) return false;
     machine_failed(
-        "the state machine has applied " + std::to_string(*at) + ", but the log ends at " +
-        std::to_string(core_->log().last_index()) +
+        "the state machine has applied " + std::to_string(*at) +
+        (*at > last
+             ? ", but the log ends at " + std::to_string(last)
+             : ", which was once beyond the end of the log (" + foreign.name() + " says so)") +
         ": this is not the log it was made from. Where no other server has the state, this may be "
         "its only copy: keep it. Else stop the server, empty the state machine's directory as well "
         "(data_dir of the catalog), and start it again");
@@ -128,6 +137,7 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   Effects effects;
   calls_.passed(applied_, effects.finished);
   lock.unlock();
+  foreign.remove_all();
   machine->placed(true);
   lock.lock();
   tell_ended(effects, lock);
@@ -207,18 +217,8 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
   for (auto index = first; index <= last && bytes < kBatchBytes; ++index) {
     auto& read = reads.emplace_back();
     if (const auto entry = log_->recent(index)) {
-      read.stored.emplace();
-      auto& into = read.stored->bytes;
-      const auto data = std::as_bytes(std::span{entry->data});
-      const auto extensions = std::as_bytes(std::span{entry->extensions});
-      into.reserve(data.size() + extensions.size());
-      into.insert(into.end(), data.begin(), data.end());
-      into.insert(into.end(), extensions.begin(), extensions.end());
-      const auto* text = reinterpret_cast<const char*>(into.data());
-      read.stored->entry = *entry;
-      read.stored->entry.data = {text, data.size()};
-      read.stored->entry.extensions = {text + data.size(), extensions.size()};
-      bytes += into.size();
+      read.stored = StoredEntry::copy_of(*entry);
+      bytes += read.stored->bytes.size();
     } else {
       read.place = log_->place(index);
       bytes += read.place.size;

@@ -174,7 +174,8 @@ void Outbound::load(Request& request) {
                            generation = generation_,
                            id = request.what.id,
                            message = std::get<Replicate>(request.what.message),
-                           places = std::move(request.what.places)] {
+                           places = std::move(request.what.places),
+                           rest = std::move(request.what.rest)] {
     std::vector<StoredEntry> stored;
     std::vector<raftwire::Entry> entries;
     bool sound = true;
@@ -193,6 +194,8 @@ void Outbound::load(Request& request) {
     }
     Bytes bytes;
     if (sound) {
+      for (const auto& each : *rest)
+        entries.push_back(each.entry);
       bytes = encode_entries(
           message, all_.node->header(), all_.config.node.core.address, std::move(entries));
     }

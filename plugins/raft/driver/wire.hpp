@@ -25,6 +25,8 @@ struct Outgoing {
   Message message;
   Bytes bytes;                    ///< encoded, unless it has to be read from the disk first
   std::vector<LogPlace> places{}; ///< what is to be read for it
+  /// The entries behind those, which may not be on the disk yet.
+  std::shared_ptr<const std::vector<StoredEntry>> rest{};
 };
 
 /// Everything but Replicate and SendSnapshot.

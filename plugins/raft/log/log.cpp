@@ -114,6 +114,19 @@ std::span<const std::byte> Log::in_memory(const Location& at) const noexcept {
   return std::span{chunk.bytes}.subspan(at.offset - chunk.offset, at.size);
 }
 
+StoredEntry StoredEntry::copy_of(const Entry& entry) {
+  StoredEntry copy{{}, entry};
+  copy.bytes.reserve(entry.data.size() + entry.extensions.size());
+  for (const auto part : {entry.data, entry.extensions}) {
+    const auto bytes = std::as_bytes(std::span{part});
+    copy.bytes.insert(copy.bytes.end(), bytes.begin(), bytes.end());
+  }
+  const auto* text = reinterpret_cast<const char*>(copy.bytes.data());
+  copy.entry.data = {text, entry.data.size()};
+  copy.entry.extensions = {text + entry.data.size(), entry.extensions.size()};
+  return copy;
+}
+
 std::optional<Entry> Log::recent(std::uint64_t index) const noexcept {
   if (index < first_index_ || index > last_index()) return std::nullopt;
   const auto record = in_memory(locations_[index - first_index_]);

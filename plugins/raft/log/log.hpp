@@ -56,6 +56,8 @@ private:
 struct StoredEntry {
   std::vector<std::byte> bytes;
   raftwire::Entry entry; ///< points into `bytes`
+
+  [[nodiscard]] static StoredEntry copy_of(const raftwire::Entry& entry);
 };
 
 /// Where an entry lies on the disk. Records are never written over, so it can be read at any time

@@ -164,6 +164,34 @@ TEST_F(RaftTrouble, AppliesNothingToAStateMachineThatHasNotKeptASnapshot) {
   EXPECT_EQ(one.restored().first, "another book");
 }
 
+TEST_F(RaftTrouble, TakesNoStateMachineOfAnotherLogWhenThisOneHasGrown) {
+  one.persistent = true;
+  lead_with_one();
+  for (const auto* command : {"b", "c", "d"})
+    apply(command);
+  restart();
+  std::filesystem::remove_all(directory);
+  node->begin(founders(1));
+  node->bind(one.machine());
+  ASSERT_TRUE(comes([&] { return !trouble().empty(); }));
+  EXPECT_THAT(trouble(), testing::HasSubstr("but the log ends at"));
+  for (int number = 2; number < 12; ++number)
+    ASSERT_TRUE(adds_nonvoter("s" + std::to_string(number)));
+
+  restart();
+  node->begin({});
+  node->bind(one.machine());
+  ASSERT_TRUE(comes([&] { return !trouble().empty(); }));
+  EXPECT_THAT(trouble(), testing::HasSubstr("was once beyond the end of the log"));
+
+  restart();
+  node->begin({});
+  node->bind(two.machine());
+  ASSERT_TRUE(comes([&] { return two.is_placed(); }));
+  for (const auto& file : std::filesystem::directory_iterator{directory})
+    EXPECT_THAT(file.path().filename().string(), testing::Not(testing::StartsWith("foreign-")));
+}
+
 TEST_F(RaftTrouble, PutsNoStateInTheLogsPlaceThatNobodyHasRead) {
   lead_with_one();
   one.says = SY_INTERNAL;
