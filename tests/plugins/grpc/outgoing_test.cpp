@@ -410,7 +410,8 @@ TEST_F(Outgoing, TakesNoDamagedAnswerForAGoodOne) {
       {"none", "", "0", SY_GRPC_INTERNAL},
       {"half of one", "\0\0\0\0\2!"sv, "0", SY_GRPC_INTERNAL},
       {"two", "\0\0\0\0\1!\0\0\0\0\1?"sv, "0", SY_GRPC_INTERNAL},
-      {"a code that is none", "", "99", SY_GRPC_UNKNOWN},
+      // Above 31 the sanitizer stops in gRPC's header, which loads the number as its enumeration.
+      {"a code that is none", "", "17", SY_GRPC_UNKNOWN},
       {"a compressed one", "\1\0\0\0\1!"sv, "", SY_GRPC_UNAVAILABLE},
       {"the beginning of a gigabyte", "\0\x40\0\0\0"sv, "", SY_GRPC_UNAVAILABLE},
   };
