@@ -52,7 +52,13 @@ void Instance::open() {
 sy_status Instance::begin_anew(std::function<void(Node&)> work, sy_raft_done done, void* context) {
   if (quiet_ || draining_) return SY_CANCELLED;
   if (renewing_.exchange(true)) return SY_LIMIT;
-  const auto renewal = std::make_shared<Renewal>(std::move(work), done, context);
+  const auto renewal = std::make_shared<Renewal>(
+      [this, work = std::move(work)](Node& node) {
+        work(node);
+        close_inbound(); // answers go in order, and those of the core before never come
+      },
+      done,
+      context);
   const bool posted = renewals_.post([this, renewal] {
     renewal->run(node_);
     renewing_ = false;
@@ -135,11 +141,15 @@ void Instance::abort_all() {
 }
 
 void Instance::close_connections() {
+  close_inbound();
+  static_cast<void>(loops_.post(Node::kHome, [this] { outbounds_.close(); }));
+}
+
+void Instance::close_inbound() {
   for (std::uint32_t loop = 0; loop < loops_.count(); ++loop) {
     static_cast<void>(loops_.post(loop, [this, loop] {
       for (const auto& inbound : Inbound::Set{inbounds_[loop].open})
         inbound->end(SY_CLOSE_DRAINED);
-      if (loop == Node::kHome) outbounds_.close();
     }));
   }
 }

@@ -57,6 +57,7 @@ private:
   made(std::string_view key, const sy_raft_machine& machine, sy_registration* registration) const;
   void open();
   void close_connections();
+  void close_inbound();
   void pass_loops();
 
   const Host host_;

@@ -13,6 +13,7 @@ import unittest
 from raft_nodes import LIMIT, Ours, until
 
 import wire  # the path is set by raft_nodes
+from server import command
 
 RAFT, APPEND_ENTRIES, INSTALL_SNAPSHOT = b"\x01", b"\x00", b"\x02"
 NO_ERROR, TRUE = wire.text(""), b"\xc3"
@@ -91,6 +92,20 @@ class RudePeer(unittest.TestCase):
             self.assertLess(time.monotonic(), deadline)
             if kind == APPEND_ENTRIES:
                 connection.sendall(empty)
+
+    def test_one_that_is_within_a_request_when_the_server_goes_on_alone_is_closed(self):
+        node = self.lead(io_timeout="600s")
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            node.exchange(f"addvoter rude 127.0.0.1:{silent.getsockname()[1]}")
+        until(lambda: not node.leads(), "it has lost its majority")
+        host, port = node.address.split(":")
+        connection = self.enterContext(wire.dial((host, int(port))))
+        connection.sendall(RAFT + APPEND_ENTRIES + fields(ProtocolVersion=wire.number(3), Term=wire.number(0)))
+        wire.read_exactly(connection, 1)
+        connection.sendall(INSTALL_SNAPSHOT)
+        command("cluster", "recover", "--yes", "--socket", node.server.socket)
+        wire.read_to_end(connection)
+        until(node.leads, "it leads alone")
 
     def test_one_that_was_removed_and_stays_keeps_no_connection(self):
         node = self.lead(io_timeout="1s")
