@@ -304,6 +304,11 @@ TEST_F(Dial, TakesNoAddressWithoutAPort) {
   EXPECT_EQ(dial(SY_DIAL_CLEAR, "127.0.0.1:65537"), SY_NOT_FOUND);
 }
 
+TEST_F(Dial, TakesNoDomainForAServerName) {
+  EXPECT_EQ(dial(SY_DIAL_TLS, "127.0.0.1:1", ".consul"), SY_INVALID);
+  EXPECT_EQ(text, "the server name .consul begins with a dot");
+}
+
 TEST_F(Dial, GivesUpOnAPeerThatDoesNotAnswerTls) {
   const Peer peer;
   timeout = 50'000'000;
