@@ -65,6 +65,13 @@ Acceptor::~Acceptor() {
   if (spare_ >= 0) ::close(spare_);
 }
 
+void Acceptor::allow_most_descriptors() noexcept {
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  files.rlim_cur = files.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &files);
+}
+
 std::uint64_t Acceptor::descriptors() noexcept {
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);

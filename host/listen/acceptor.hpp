@@ -62,6 +62,9 @@ public:
   /// waits at a shared one is left to whoever comes next. On the loop.
   void drain_and_close();
 
+  /// Raises the limit of the process as far as it may. Before any is bound.
+  static void allow_most_descriptors() noexcept;
+
   /// How many descriptors may be taken when a connection is accepted: the others are for files,
   /// and for what plugins make of connections that they have, which may be two more each.
   [[nodiscard]] static std::uint64_t descriptors() noexcept;

@@ -6,12 +6,14 @@
 #include <host/proxy/pump.hpp>
 #include <host/serve/loop_service.hpp>
 #include <host/serve/plugin_log.hpp>
+#include <proto/http2/frame.hpp>
 #include <proto/sniff/alpn.hpp>
 #include <proto/sniff/tag.hpp>
 
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
+#include <array>
 #include <future>
 #include <iterator>
 #include <span>
@@ -118,6 +120,7 @@ std::optional<std::string> Proxy::bind() {
     return "cannot listen on " + config_.listen + ": " + why.message();
   };
   if (const auto taken = Acceptor::try_alone(endpoint)) return cannot(taken);
+  Acceptor::allow_most_descriptors();
   auto acceptor = Acceptor::bind(loop().loop, endpoint);
   if (!acceptor) return cannot(acceptor.error());
   auto& acceptors = loop().acceptors;
@@ -146,8 +149,8 @@ sy_dial_options Proxy::way() const noexcept {
   return way;
 }
 
-/// Says to the server what a client says first, and waits for the first byte of its answer: a
-/// server that wants something else closes without one, as one does in TLS 1.3 that refuses our
+/// Says to the server what a client says first, and waits for the header of its SETTINGS: a
+/// server that wants something else closes without a word, as one does in TLS 1.3 that refuses our
 /// certificate.
 Task<> Proxy::talk(std::optional<std::string>& problem) const {
   auto dialled = co_await switchyard::Dial{host_, way()};
@@ -162,15 +165,26 @@ Task<> Proxy::talk(std::optional<std::string>& problem) const {
       [](void* waiting) { static_cast<const switchyard::Connection*>(waiting)->cancel(); },
       &dialled.connection};
   static_cast<void>(limit.start(loops.now() + config_.dial_timeout));
-  std::byte first{};
   // Whether it could be written or not: the answer may be an alert, and then the end.
   static_cast<void>(co_await server.write(std::as_bytes(std::span{kGreeting})));
-  const auto transfer = co_await server.read_some({&first, 1});
-  if (transfer.error == Status::Cancelled) {
+  std::array<std::byte, http2::kHeaderSize> answer{};
+  std::size_t size = 0;
+  bool late = false;
+  while (size < answer.size()) {
+    const auto transfer = co_await server.read_some(std::span{answer}.subspan(size));
+    late = transfer.error == Status::Cancelled;
+    if (transfer.error || transfer.bytes == 0) break;
+    size += transfer.bytes;
+  }
+  if (size == 0 && late) {
     problem = config_.target + " does not answer";
-  } else if (transfer.error || transfer.bytes == 0) {
+  } else if (size == 0) {
     problem =
         config_.target + " closes the connection without a word of gRPC: " + why_closed(server);
+  } else if (const auto first = http2::decode_header(answer);
+             size < answer.size() || first.type != http2::FrameType::Settings ||
+             first.stream != 0) {
+    problem = config_.target + " answers, but not in HTTP/2: is it the server port?";
   }
   dialled.connection.close(SY_CLOSE_FINISHED);
 }

@@ -11,7 +11,6 @@
 
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
-#include <sys/resource.h>
 
 #include <algorithm>
 #include <atomic>
@@ -42,15 +41,12 @@ std::uint32_t loop_count(const Config& config) {
 
 /// How many connections the descriptor limit allows, with a reserve for everything else.
 std::uint32_t connection_cap(const Config& config) {
-  rlimit files{};
-  ::getrlimit(RLIMIT_NOFILE, &files);
-  files.rlim_cur = files.rlim_max;
-  ::setrlimit(RLIMIT_NOFILE, &files);
-  ::getrlimit(RLIMIT_NOFILE, &files);
+  Acceptor::allow_most_descriptors();
   const auto allowed = Acceptor::descriptors();
   const auto wanted = config.limits.connections;
   return static_cast<std::uint32_t>(
-      wanted == 0 ? std::min<rlim_t>(allowed, UINT32_MAX) : std::min<rlim_t>(wanted, allowed));
+      wanted == 0 ? std::min<std::uint64_t>(allowed, UINT32_MAX)
+                  : std::min<std::uint64_t>(wanted, allowed));
 }
 
 std::vector<std::string> alpn_of(const RouteTable& routes) {

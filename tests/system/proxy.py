@@ -1,27 +1,30 @@
 #!/usr/bin/env python3
 """`switchyard proxy`: what it says to a server port, what it carries, and how it says that it cannot.
 
-In clear text the server is a socket of this file; TLS is spoken with the real one, its echo plugin standing in for gRPC.
+In clear text the server is a socket of this file; TLS is spoken with the real one, its echo plugin standing in for gRPC once the proxy is open.
 """
 
 import json
 import pathlib
 import re
+import resource
 import select
 import signal
 import socket
 import tempfile
 import unittest
 
+import http2
 import wire
 from certificates import Authority
 from process import Process, settles
-from server import BINARY, SANITIZED, Server, command
+from server import BINARY, SANITIZED, Server, command, configuration
 from wire import GRPC, LIMIT
 
 # What the proxy asks of its target before it opens the port: tag 8, HTTP/2's client preface, empty SETTINGS.
 TAG = bytes([GRPC])
 GREETING = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
+GRPC_PLUGIN = {"grpc": {"library": "grpc.so"}}
 ECHO = {"echo": {"library": "echo.so", "route": [{"protocol": "echo", "tag": GRPC, "alpn": "consul/rpc-grpc"}]}}
 
 
@@ -42,15 +45,15 @@ class Behind:
         """What the proxy does once at its start."""
         with self.accept() as connection:
             asked = wire.read_exactly(connection, 1 + len(GREETING))
-            connection.sendall(b"\0")
+            connection.sendall(http2.settings())
             return asked, connection.recv(1)
 
 
 class Proxy(Process):
     """`switchyard proxy`; `address` is there after open()."""
 
-    def __init__(self, *words, output=("--json",)):
-        super().__init__([BINARY, "proxy", *output, *words])
+    def __init__(self, *words, output=("--json",), descriptors=None):
+        super().__init__([BINARY, "proxy", *output, *words], descriptors)
 
     def open(self):
         self.said = json.loads(self.wait_for_line(r'^\{"address":.*\}$')[0])
@@ -70,11 +73,12 @@ class Proxy(Process):
 
 class Clear(unittest.TestCase):
     OPTIONS = ()
+    DESCRIPTORS = None
 
     def setUp(self):
         self.behind = Behind()
         self.addCleanup(self.behind.socket.close)
-        self.proxy = self.enterContext(Proxy(self.behind.target, *self.OPTIONS))
+        self.proxy = self.enterContext(Proxy(self.behind.target, *self.OPTIONS, descriptors=self.DESCRIPTORS))
         self.tried = self.behind.be_tried()
         self.proxy.open()
 
@@ -180,6 +184,14 @@ class Limited(Clear):
                 return wire.read_exactly(server, 1) == TAG
 
 
+class SoftLimit(Clear):
+    DESCRIPTORS = (64, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
+
+    def test_does_not_count(self):
+        for _ in range(64):
+            self.pair()
+
+
 class Human(unittest.TestCase):
     def test_it_prints_the_address_to_use(self):
         behind = Behind()
@@ -228,6 +240,17 @@ class Refuses(unittest.TestCase):
         self.addCleanup(behind.socket.close)
         self.expect(f"{behind.target} does not answer", behind.target, "--dial-timeout", "100ms")
 
+    def test_a_server_that_says_something_else(self):
+        for said in (b"HTTP/1.1 400 Bad Request\r\n\r\n", http2.settings()[:8], http2.frame(http2.SETTINGS, stream=1)):
+            behind = Behind()
+            self.addCleanup(behind.socket.close)
+            proxy = Proxy(behind.target)
+            with behind.accept() as connection:
+                wire.read_exactly(connection, 1 + len(GREETING))
+                connection.sendall(said)
+            self.assertEqual(proxy.wait(), 1)
+            self.assertIn(f"{behind.target} answers, but not in HTTP/2", proxy.log)
+
     def test_a_server_port_without_grpc(self):
         with Server(plugins={}) as server:
             target = "%s:%d" % server.address
@@ -242,8 +265,8 @@ class Tls(unittest.TestCase):
         directory = pathlib.Path(scratch.name)
         cls.authority, cls.stranger = Authority(directory / "ours"), Authority(directory / "theirs", "someone else")
         certificate, key = cls.authority.issue("server")
-        tls = {"ca": cls.authority.certificate, "certificate": certificate, "key": key, "verify_incoming": True}
-        cls.server = cls.enterClassContext(Server(tls=tls, plugins=ECHO))
+        cls.tls = {"ca": cls.authority.certificate, "certificate": certificate, "key": key, "verify_incoming": True}
+        cls.server = cls.enterClassContext(Server(tls=cls.tls, plugins=GRPC_PLUGIN))
         cls.target = "%s:%d" % cls.server.address
         cls.ca = ("--ca", cls.authority.certificate)
         cls.identity = cls.shown(cls.authority.issue("client"))
@@ -255,11 +278,17 @@ class Tls(unittest.TestCase):
     def expect(self, sentence, *words):
         self.assertIn(sentence, command("proxy", self.target, *words, expected=1))
 
+    def serve(self, plugins):
+        self.server.file.write_text(configuration(self.server.file.parent, tls=self.tls, plugins=plugins))
+        command("reload", "--socket", self.server.socket)
+
     def test_both_ways_in(self):
         for way in ("--tls", "--tag-tls"):
             for name in ((), ("--server-name", "server.dc1.consul")):
+                self.serve(GRPC_PLUGIN)
                 with self.subTest(way=way, name=name), Proxy(self.target, way, *self.ca, *self.identity, *name) as proxy:
                     proxy.open()
+                    self.serve(ECHO)
                     for asked in (b"hello", bytes(range(256)) * 4096):
                         with wire.dial(proxy.address) as client:
                             client.sendall(asked)
