@@ -10,6 +10,7 @@
 #include <csignal>
 #include <fcntl.h>
 #include <fstream>
+#include <poll.h>
 #include <pthread.h>
 #include <tuple>
 #include <ucontext.h>
@@ -22,6 +23,7 @@ namespace {
 
 constexpr std::array kFatal{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP};
 constexpr std::size_t kSlots = 256;
+constexpr int kReaderLimitMs = 500;
 constexpr std::size_t kStackLooked = 16'384; // bytes from the top that are looked through for calls
 
 /// Filled once its `end` is not 0; never freed, for a handler may look at any time.
@@ -153,7 +155,6 @@ void report(int signal, bool sent, const ucontext_t& context) noexcept {
     line << "; last call into a plugin: " << function << " of plugin "
          << current_boundary.plugin.load() << "\n";
   }
-  line.write_to(STDERR_FILENO);
 
   Line kept;
   kept << "plugin=" << (slot != nullptr ? std::string_view{slot->plugin} : std::string_view{})
@@ -161,6 +162,10 @@ void report(int signal, bool sent, const ucontext_t& context) noexcept {
        << " sha256=" << (slot != nullptr ? std::string_view{slot->sha256} : std::string_view{})
        << " signal=" << static_cast<std::uint64_t>(signal) << " function=" << function << "\n";
   kept.write_to(record);
+
+  // A reader that has stopped is not to keep the process alive, with its sockets.
+  pollfd room{STDERR_FILENO, POLLOUT, 0};
+  if (::poll(&room, 1, kReaderLimitMs) > 0) line.write_to(STDERR_FILENO);
 }
 
 void handle(int signal, siginfo_t* info, void* context) {

@@ -1,14 +1,18 @@
 #include "log.hpp"
 
+#include "sink.hpp"
+
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/ansicolor_sink.h>
 #include <sys/stat.h>
 
 #include <unistd.h>
 
 namespace switchyard::host {
 namespace {
+
+/// A loop may be who waits: well below what makes raft's followers miss their leader.
+constexpr std::chrono::milliseconds kReaderLimit{100};
 
 /// The text of a line without what could end it or steer a terminal: names in it come from peers.
 class OneLine final : public spdlog::custom_flag_formatter {
@@ -76,15 +80,17 @@ spdlog::level::level_enum log_level(std::string_view name) {
   return spdlog::level::info;
 }
 
-Log::Log(spdlog::level::level_enum level, LogFormat format, std::FILE* stream)
+Log::Log(spdlog::level::level_enum level, LogFormat format, int descriptor)
     : level_{level},
-      sink_{std::make_shared<spdlog::sinks::ansicolor_sink<spdlog::details::console_mutex>>(
-          stream,
-          format == LogFormat::Terminal ? spdlog::color_mode::always : spdlog::color_mode::never)} {
+      sink_{std::make_shared<Sink>(descriptor, format == LogFormat::Terminal, kReaderLimit)} {
   sink_->set_formatter(formatter(format));
 }
 
 Log::~Log() = default;
+
+std::uint64_t Log::lost() const noexcept {
+  return sink_->lost();
+}
 
 void Log::set_level(spdlog::level::level_enum level) {
   const std::lock_guard lock{mutex_};

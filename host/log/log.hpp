@@ -4,15 +4,17 @@
 #include <spdlog/fwd.h>
 
 #include <cstdint>
-#include <cstdio>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <unistd.h>
 
 namespace switchyard::host {
+
+class Sink;
 
 /// How a line looks, after what reads it.
 enum class LogFormat : std::uint8_t {
@@ -28,11 +30,12 @@ enum class LogFormat : std::uint8_t {
 /// The level with this name in plugins.toml ("warn"); Info for a name that is none.
 [[nodiscard]] spdlog::level::level_enum log_level(std::string_view name);
 
-/// The process's log: lines of every component go to one stream. Any thread.
+/// The process's log: lines of every component go to one descriptor, as `sink.hpp` says. Any
+/// thread.
 class Log {
 public:
-  /// `stream` outlives the log and every logger made by it.
-  Log(spdlog::level::level_enum level, LogFormat format, std::FILE* stream = stderr);
+  /// `descriptor` outlives the log and every logger made by it.
+  Log(spdlog::level::level_enum level, LogFormat format, int descriptor = STDERR_FILENO);
   ~Log();
   Log(const Log&) = delete;
   Log& operator=(const Log&) = delete;
@@ -43,9 +46,12 @@ public:
   /// Of every component, from now on.
   void set_level(spdlog::level::level_enum level);
 
+  /// How many lines the descriptor has not taken.
+  [[nodiscard]] std::uint64_t lost() const noexcept;
+
 private:
   spdlog::level::level_enum level_;
-  std::shared_ptr<spdlog::sinks::sink> sink_;
+  std::shared_ptr<Sink> sink_;
   std::mutex mutex_;
   std::map<std::string, std::shared_ptr<spdlog::logger>, std::less<>> components_;
 };

@@ -41,6 +41,8 @@ std::string host_metrics(
   stuck.gauge.value = static_cast<double>(trouble.stuck_loops);
   prometheus::ClientMetric unwell;
   unwell.gauge.value = static_cast<double>(trouble.unwell_plugins);
+  prometheus::ClientMetric lost;
+  lost.counter.value = static_cast<double>(trouble.lost_log_lines);
   std::vector<prometheus::ClientMetric> closed;
   for (std::size_t i = 0; i < sum.closed.size(); ++i)
     closed.push_back(counted(sum.closed[i], "reason", to_string(static_cast<CloseReason>(i))));
@@ -63,7 +65,8 @@ std::string host_metrics(
            Counter,
            std::move(listeners)),
        family("loops_stuck", "Loops without a turn for limits.control_timeout.", Gauge, {stuck}),
-       family("plugins_unwell", "Plugins that serve and are not well.", Gauge, {unwell})});
+       family("plugins_unwell", "Plugins that serve and are not well.", Gauge, {unwell}),
+       family("log_lines_lost_total", "Lines that standard error did not take.", Counter, {lost})});
 }
 
 } // namespace switchyard::host

@@ -7,10 +7,11 @@
 
 namespace switchyard::host {
 
-/// What keeps a server from being ready.
+/// What has gone wrong with a server.
 struct Trouble {
   std::size_t stuck_loops;
   std::size_t unwell_plugins;
+  std::uint64_t lost_log_lines;
 };
 
 /// What the host itself counts, in the Prometheus exposition format: the counters of status under

@@ -400,7 +400,7 @@ Server::End Server::shut_down_now() {
 }
 
 std::string Server::metrics() const {
-  const Trouble trouble{watch_.stuck().size(), count_unwell(*plugins_)};
+  const Trouble trouble{watch_.stuck().size(), count_unwell(*plugins_), log_.lost()};
   return host_metrics(config_, loops_, in_use_.listening, trouble) + services_.metrics.text();
 }
 

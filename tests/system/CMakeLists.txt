@@ -150,6 +150,7 @@ switchyard_system_test(swap LABELS smoke)
 set_tests_properties(system:swap PROPERTIES TIMEOUT 1800)  # a soak swaps 1000 times, under the thread sanitizer 200: 1.3 s each there
 switchyard_system_test(canary LABELS smoke beside)
 switchyard_system_test(stuck_loop LABELS smoke beside)
+switchyard_system_test(unread_log LABELS smoke beside)
 switchyard_system_test(succession LABELS smoke beside)
 switchyard_system_test(isolation LABELS smoke)
 switchyard_system_test(exclusive LABELS smoke beside)

@@ -326,6 +326,7 @@ class Counts(unittest.TestCase):
             'switchyard_host_listener_accepted_total{listener="server"}': connections["accepted"],
             "switchyard_host_loops_stuck": 0,
             "switchyard_host_plugins_unwell": 0,
+            "switchyard_host_log_lines_lost_total": 0,
         }
         for reason, count in connections["closed"].items():
             expected[f'switchyard_host_connections_closed_total{{reason="{reason}"}}'] = count

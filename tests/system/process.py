@@ -1,12 +1,14 @@
 """A server as a child process: its log, what it costs (/proc), and its end."""
 
 import contextlib
+import fcntl
 import os
 import pathlib
 import re
 import resource
 import signal
 import subprocess
+import termios
 import threading
 import time
 
@@ -64,6 +66,17 @@ class Process:
                 number = len(self.lines)
                 if not self.news.wait(deadline - time.monotonic()):
                     raise AssertionError(f"no line /{pattern}/ in {limit} s\n" + "\n".join(self.lines))
+
+    @contextlib.contextmanager
+    def unread(self):
+        """Meanwhile the pipe of its log is full, and nobody reads it."""
+        with self.news, open(f"/proc/{self.pid}/fd/2", "wb", buffering=0) as pipe:
+            os.set_blocking(pipe.fileno(), False)
+            pipe.write(b"\n")  # with which the reader comes to wait for `news`
+            settles(lambda: not any(fcntl.ioctl(pipe, termios.FIONREAD, bytes(4))), limit=1)
+            while pipe.write(b"." * 4095 + b"\n"):
+                pass
+            yield
 
     def proc(self, name):
         return pathlib.Path(f"/proc/{self.pid}/{name}").read_text()

@@ -17,11 +17,10 @@ using testing::MatchesRegex;
 /// A stream that is read back as text.
 class Stream {
 public:
-  [[nodiscard]] std::FILE* get() const noexcept { return file_.get(); }
+  [[nodiscard]] int descriptor() const noexcept { return fileno(file_.get()); }
 
   [[nodiscard]] std::string text() const {
     std::string all(4096, '\0');
-    std::fflush(file_.get());
     std::rewind(file_.get());
     all.resize(std::fread(all.data(), 1, all.size(), file_.get()));
     return all;
@@ -39,7 +38,7 @@ constexpr auto kInfo = spdlog::level::info;
 
 TEST(Log, WritesTimeLevelComponentAndText) {
   const Stream stream;
-  Log log{kInfo, LogFormat::Plain, stream.get()};
+  Log log{kInfo, LogFormat::Plain, stream.descriptor()};
   log.component("listen")->warn("connection refused conn={} peer={}", 7, "127.0.0.1:4");
   EXPECT_THAT(
       stream.text(),
@@ -50,7 +49,7 @@ TEST(Log, WritesTimeLevelComponentAndText) {
 TEST(Log, ColoursOnlyATerminal) {
   for (const auto format : {LogFormat::Terminal, LogFormat::Plain, LogFormat::Journal}) {
     const Stream stream;
-    Log log{kInfo, format, stream.get()};
+    Log log{kInfo, format, stream.descriptor()};
     log.component("tls")->error("x");
     EXPECT_EQ(stream.text().find('\033') != std::string::npos, format == LogFormat::Terminal);
   }
@@ -58,7 +57,7 @@ TEST(Log, ColoursOnlyATerminal) {
 
 TEST(Log, GivesTheJournalAPriorityInsteadOfATime) {
   const Stream stream;
-  Log log{spdlog::level::trace, LogFormat::Journal, stream.get()};
+  Log log{spdlog::level::trace, LogFormat::Journal, stream.descriptor()};
   const auto logger = log.component("route");
   logger->debug("d");
   logger->info("i");
@@ -69,14 +68,14 @@ TEST(Log, GivesTheJournalAPriorityInsteadOfATime) {
 
 TEST(Log, StaysOnOneLineWhateverAPeerSends) {
   const Stream stream;
-  Log log{kInfo, LogFormat::Journal, stream.get()};
+  Log log{kInfo, LogFormat::Journal, stream.descriptor()};
   log.component("tls")->info("name={}", "a\nb\r\t\x1b[2J\x7f\u00e9");
   EXPECT_EQ(stream.text(), "<6>tls: name=a\\x0ab\\x0d\\x09\\x1b[2J\\x7f\u00e9\n");
 }
 
 TEST(Log, LeavesOutWhatIsBelowItsLevel) {
   const Stream stream;
-  Log log{log_level("warn"), LogFormat::Journal, stream.get()};
+  Log log{log_level("warn"), LogFormat::Journal, stream.descriptor()};
   const auto logger = log.component("listen");
   EXPECT_FALSE(logger->should_log(spdlog::level::info));
   logger->info("not this");
@@ -86,14 +85,14 @@ TEST(Log, LeavesOutWhatIsBelowItsLevel) {
 
 TEST(Log, HasOneLoggerForEachComponent) {
   const Stream stream;
-  Log log{kInfo, LogFormat::Plain, stream.get()};
+  Log log{kInfo, LogFormat::Plain, stream.descriptor()};
   EXPECT_EQ(log.component("tls"), log.component("tls"));
   EXPECT_NE(log.component("tls"), log.component("plugin.netrpc"));
 }
 
 TEST(LogFormat, FollowsWhatReadsTheDescriptor) {
   const Stream stream;
-  const auto descriptor = fileno(stream.get());
+  const auto descriptor = stream.descriptor();
 
   struct stat status {};
 

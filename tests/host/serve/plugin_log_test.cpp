@@ -45,7 +45,7 @@ public:
 
 private:
   std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{std::tmpfile(), &std::fclose};
-  Log log_{spdlog::level::debug, LogFormat::Plain, file_.get()};
+  Log log_{spdlog::level::debug, LogFormat::Plain, fileno(file_.get())};
   PluginLog sampled_{make_plugin_log(log_, [this] { return now; })};
   long seen_ = 0;
   int number_ = 0;
