@@ -31,6 +31,7 @@ struct Slot {
   std::atomic<bool> taken{false};
   std::atomic<std::uintptr_t> begin{0};
   std::atomic<std::uintptr_t> end{0};
+  std::size_t offset = 0;
   std::uint32_t generation = 0;
   char plugin[72] = "";
   char sha256[72] = "";
@@ -142,7 +143,7 @@ void report(int signal, bool sent, const ucontext_t& context) noexcept {
   if (slot != nullptr) {
     line << (in_it ? " in plugin " : " in a call of plugin ") << slot->plugin << " generation "
          << slot->generation << " at offset ";
-    line.hex(address - slot->begin) << " sha256=" << slot->sha256;
+    line.hex(address - slot->begin + slot->offset) << " sha256=" << slot->sha256;
   } else if (sent) {
     line << " sent by another process";
   } else {
@@ -187,12 +188,14 @@ void handle(int signal, siginfo_t* info, void* context) {
 LoadedCode::LoadedCode(
     const void* begin,
     std::size_t size,
+    std::size_t offset,
     std::string_view plugin,
     std::uint32_t generation,
     std::string_view sha256) noexcept
     : slot_{nullptr} {
   for (auto& slot : slots) {
     if (slot.taken.exchange(true)) continue;
+    slot.offset = offset;
     slot.generation = generation;
     keep(slot.plugin, plugin);
     keep(slot.sha256, sha256);

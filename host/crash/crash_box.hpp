@@ -23,10 +23,12 @@ struct CrashRecord {
 /// at once are not remembered.
 class LoadedCode {
 public:
-  /// `plugin` is its name; of longer texts the beginning is kept.
+  /// Instructions only: a pointer to a plugin's data on a stack says nothing. `offset` is how a
+  /// report calls `begin`. `plugin` is its name; of longer texts the beginning is kept.
   LoadedCode(
       const void* begin,
       std::size_t size,
+      std::size_t offset,
       std::string_view plugin,
       std::uint32_t generation,
       std::string_view sha256) noexcept;

@@ -184,8 +184,8 @@ private:
     auto library = Library::open({}, path, staged, verified.platform);
     if (!library) return fail(&error, SY_INVALID, library.error().text);
     library_ = *std::move(library);
-    const auto range = library_.code();
-    code_.emplace(range.data(), range.size(), name, generation, sha256);
+    const auto [code, offset] = library_.code();
+    code_.emplace(code.data(), code.size(), offset, name, generation, sha256);
     api_ = &library_.descriptor();
     if (const auto judged = check_descriptor({}, path, *api_, verified); !judged)
       return fail(&error, SY_INVALID, judged.error().text);

@@ -81,10 +81,11 @@ const sy_plugin& Library::descriptor() const {
   return library_.get<const sy_plugin>(SY_PLUGIN_SYMBOL);
 }
 
-std::span<const std::byte> Library::code() const {
+Library::Code Library::code() const {
   struct Found {
     const std::string& path;
-    std::uintptr_t begin = 0;
+    std::uintptr_t base = 0;
+    std::uintptr_t begin = 0; ///< from there
     std::uintptr_t end = 0;
   } found{staged_};
 
@@ -92,16 +93,18 @@ std::span<const std::byte> Library::code() const {
       [](dl_phdr_info* object, std::size_t, void* context) {
         auto& wanted = *static_cast<Found*>(context);
         if (wanted.path != object->dlpi_name) return 0;
-        wanted.begin = object->dlpi_addr;
+        wanted.base = object->dlpi_addr;
         for (int i = 0; i < object->dlpi_phnum; ++i) {
           const auto& part = object->dlpi_phdr[i];
-          if (part.p_type != PT_LOAD) continue;
-          wanted.end = std::max(wanted.end, object->dlpi_addr + part.p_vaddr + part.p_memsz);
+          if (part.p_type != PT_LOAD || (part.p_flags & PF_X) == 0) continue;
+          if (wanted.end == 0) wanted.begin = part.p_vaddr; // they ascend. Source: elf(5)
+          wanted.end = part.p_vaddr + part.p_memsz;
         }
         return 1;
       },
       &found);
-  return {reinterpret_cast<const std::byte*>(found.begin), found.end - found.begin};
+  const auto* first = reinterpret_cast<const std::byte*>(found.base + found.begin);
+  return {{first, found.end - found.begin}, found.begin};
 }
 
 bool Library::unload() {

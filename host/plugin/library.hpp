@@ -32,8 +32,13 @@ public:
   /// What it exports; the file was seen to export it.
   [[nodiscard]] const sy_plugin& descriptor() const;
 
-  /// Where it is mapped: from its first to its last byte.
-  [[nodiscard]] std::span<const std::byte> code() const;
+  /// What of it can be executed.
+  struct Code {
+    std::span<const std::byte> bytes;
+    std::size_t offset; ///< of the first, as addr2line counts
+  };
+
+  [[nodiscard]] Code code() const;
 
   /// Runs its destructors and unmaps it. False: it is still mapped, and stays for good.
   [[nodiscard]] bool unload();

@@ -11,10 +11,10 @@ OrRefusal<PluginCode> PluginCode::load(const ControlCaller& call, const StagedPl
   });
   if (!loaded) return loaded.error();
   if (!*library) return library->error();
-  const auto mapped = (*library)->code();
+  const auto [code, offset] = (*library)->code();
   return PluginCode{
       *std::move(*library),
-      LoadedCode{mapped.data(), mapped.size(), plugin.name, plugin.generation, plugin.sha256}};
+      LoadedCode{code.data(), code.size(), offset, plugin.name, plugin.generation, plugin.sha256}};
 }
 
 const sy_plugin& PluginCode::api() const {

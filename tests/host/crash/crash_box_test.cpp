@@ -116,8 +116,8 @@ TEST_F(CrashBox, NamesThePluginWhoseCodeRan) {
   const Code code;
   EXPECT_EQ(
       crash([&] {
-        const LoadedCode other{&directory, 1, "other", 1, "ff"};
-        const LoadedCode loaded{code.begin, Code::kSize, "netrpc", 3, "abcd"};
+        const LoadedCode other{&directory, 1, 0, "other", 1, "ff"};
+        const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
         const BoundaryCrossed crossed{"serve()", "netrpc"};
         code.read_null();
       }),
@@ -133,7 +133,7 @@ TEST_F(CrashBox, FindsThePluginThatHasCalledWhatCrashed) {
   const Code code;
   EXPECT_EQ(
       crash([&] {
-        const LoadedCode loaded{code.begin, Code::kSize, "netrpc", 3, "abcd"};
+        const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
         code.call([] { std::abort(); });
       }),
       SIGABRT);
@@ -147,7 +147,7 @@ TEST_F(CrashBox, BlamesNobodyForWhatIsNobodys) {
   const Code code;
   EXPECT_EQ(
       crash([&] {
-        { const LoadedCode gone{code.begin, Code::kSize, "netrpc", 3, "abcd"}; }
+        { const LoadedCode gone{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"}; }
         code.read_null();
       }),
       SIGSEGV);
