@@ -69,9 +69,10 @@ Task<> Guest::answer() {
   if (written.error && !ending_) end(SY_CLOSE_PEER_GONE);
 }
 
-void Guest::ended(void* self, std::exception_ptr) {
+void Guest::ended(void* self, std::exception_ptr thrown) {
   auto& guest = *static_cast<Guest*>(self);
   auto& all = guest.all_;
+  if (thrown) logged_at_boundary(guest.loops_.host(), [&] { std::rethrow_exception(thrown); });
   guest.room_.guests.erase(guest.at_); // whatever was thrown, its connection is closed with it
   all.count_down(all.guests_);
 }
