@@ -2,6 +2,7 @@
 #include "project.hpp"
 #include "report.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
@@ -11,10 +12,15 @@ namespace json = boost::json;
 
 namespace {
 
+std::string for_the_shell(const std::string& word) {
+  if (word.find_first_of(" \t\n'\"\\$`&|;<>()[]{}*?!#~") == word.npos) return word;
+  return "'" + boost::algorithm::replace_all_copy(word, "'", "'\\''") + "'";
+}
+
 std::string next_steps(const ProjectOrder& order, std::size_t files) {
   const auto cargo = order.language == "rust";
   return order.id + ": " + std::to_string(files) + " files in " + order.folder.string() +
-         "\n\n  cd " + order.folder.string() + "\n" +
+         "\n\n  cd " + for_the_shell(order.folder.string()) + "\n" +
          (cargo ? "  cargo build --release --offline\n"
                   "  cargo test --offline               its own tests, and what a host would put "
                   "it through\n"

@@ -109,7 +109,8 @@ std::string project_id_fault(std::string_view id) {
   }
   if (!is_word(name, "_") || !begins_with_letter(name))
     return "ends in \"" + std::string{name} +
-           "\", which no file of C or Rust can be named after: take letters, digits and _";
+           "\", which no file of C or Rust can be named after: take lower-case letters, digits and "
+           "_, a letter first";
   if (std::ranges::find(kTaken, name) != kTaken.end())
     return "ends in \"" + std::string{name} + "\", which means something else in a build";
   return {};
