@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace switchyard::host {
@@ -15,6 +16,13 @@ struct Examined {
   std::string manifest_text;
   std::vector<std::string> platform; ///< sonames of the libraries it shares with the host
   bool rust = false;                 ///< it carries Rust's standard library
+
+  /// What a client of its protocol number `protocol` may say; empty when the manifest does not
+  /// tell.
+  [[nodiscard]] std::string_view request(std::size_t protocol) const {
+    const auto& trial = manifest.protocols[protocol].trial;
+    return trial ? trial->send : std::string_view{};
+  }
 };
 
 // Each is one case, and blocks until it is over. All but the first two put the plugin into a server
@@ -33,13 +41,15 @@ void live_and_end(const PluginCheck& trial, const Examined& plugin, CaseResult& 
 /// waiting.
 void end_while_serving(const PluginCheck& trial, const Examined& plugin, CaseResult& result);
 
-/// Connections that come and go in every way that TCP knows, and what is left of them.
+/// Connections that come and go in every way that TCP knows, also while a request of theirs is
+/// worked on, and what is left of them.
 void come_and_go(const PluginCheck& trial, const Examined& plugin, CaseResult& result);
 
 /// The same with bytes that are none of its protocol's, or of no protocol's.
 void talk_nonsense(const PluginCheck& trial, const Examined& plugin, CaseResult& result);
 
-/// One version after another while connections are open, and what each leaves behind.
+/// One version after another while connections are open, and what each leaves behind. An exclusive
+/// one is also handed back.
 void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& result);
 
 } // namespace switchyard::host

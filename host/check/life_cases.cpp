@@ -13,13 +13,14 @@ namespace {
 
 constexpr std::size_t kOpen = 16; ///< connections a protocol
 
-std::vector<Peer> open_on(const Served& served) {
+std::vector<Peer> open_on(const Served& served, const Examined& plugin) {
   std::vector<Peer> open;
-  for (const auto port : served.ports()) {
+  for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
     for (std::size_t at = 0; at < kOpen; ++at) {
-      auto peer = Peer::connect(port);
+      auto peer = Peer::connect(served.ports()[protocol]);
       if (!peer) return open;
       if (at % 2 == 1) peer->say(at % 4 == 1 ? "\n" : "x"); // some have begun to speak
+      if (at % 4 == 2) peer->say(plugin.request(protocol));
       open.push_back(*std::move(peer));
     }
   }
@@ -56,7 +57,7 @@ void end_while_serving(const PluginCheck& trial, const Examined& plugin, CaseRes
     wanted.drain_ms = 500;
     auto served = Served::start(wanted);
     if (!served) return result.find(said_by_host(served.error()));
-    const auto open = open_on(*served);
+    const auto open = open_on(*served, plugin);
     served->signal(end.first);
     if (end.second != 0) served->signal(end.second);
     judge_end(*served, plugin, end.when, result);

@@ -17,6 +17,9 @@ public:
   /// What the kernel takes of `bytes` without waiting for the other side to read.
   void say(std::string_view bytes) const;
 
+  /// True when `bytes` are among the first 64 KiB that come.
+  [[nodiscard]] bool hears(std::string_view bytes) const;
+
   void shut_write() const;
 
   /// Ends it with a reset in place of an end.

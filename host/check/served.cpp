@@ -1,5 +1,6 @@
 #include <host/check/served.hpp>
 #include <host/control/client.hpp>
+#include <host/log/clean.hpp>
 #include <host/plugin/child_process.hpp>
 
 #include <boost/json/array.hpp>
@@ -42,14 +43,17 @@ constexpr auto kDyingLimit = 10s;
 constexpr auto kReadyLimit = 60s; ///< more than its own limits add up to
 constexpr auto kLook = 2ms;       ///< between two looks at something that tells nobody
 constexpr std::size_t kErrorsTold = 3;
+constexpr std::size_t kPrintedMax = 400;
 
 /// Starts this very program on its kServedCommand; its number, or 0 with errno.
-pid_t spawn(int request, const std::string& log) {
+pid_t spawn(int request, const std::string& directory) {
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
+  // Where the author stands, "data/raft" may be that of a real server.
+  posix_spawn_file_actions_addchdir_np(&files, directory.c_str());
   posix_spawn_file_actions_adddup2(&files, request, STDIN_FILENO);
   posix_spawn_file_actions_addopen(
-      &files, STDERR_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
+      &files, STDERR_FILENO, "log", O_WRONLY | O_CREAT | O_APPEND, 0600);
   posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
   posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
   std::string name{"switchyard"};
@@ -80,6 +84,16 @@ std::vector<std::string> behind(const std::string& log, std::string_view mark) {
   return found;
 }
 
+/// The last line of `log` unless the server has written it: a failed assertion, an exception that
+/// nobody has caught.
+std::string last_printed(std::string_view log) {
+  static const std::regex kLogged{R"(^\d{4}-\d\d-\d\dT)"};
+  if (!log.ends_with('\n')) return {};
+  log.remove_suffix(1);
+  const std::string line{log.substr(log.rfind('\n') + 1, kPrintedMax)};
+  return std::regex_search(line, kLogged) ? "" : clean(line);
+}
+
 void pause() {
   static_cast<void>(::poll(nullptr, 0, static_cast<int>(kLook / 1ms)));
 }
@@ -91,7 +105,7 @@ boost::system::result<Served, std::string> Served::start(const ServedPlugin& wha
     return std::string{step} + ": " + std::generic_category().message(errno);
   };
   std::error_code ec;
-  auto pattern = (fs::temp_directory_path(ec) / "switchyard-check-XXXXXX").string();
+  auto pattern = (fs::temp_directory_path(ec) / "XXXXXX").string();
   if (::mkdtemp(pattern.data()) == nullptr) return failed("no directory for the trial");
   Served served;
   served.directory_ = std::move(pattern);
@@ -107,9 +121,10 @@ boost::system::result<Served, std::string> Served::start(const ServedPlugin& wha
       {"with", std::move(with)},
       {"protocols", json::array(what.protocols.begin(), what.protocols.end())},
       {"drain_ms", what.drain_ms},
+      {"hands_back", what.hands_back},
       {"isolated", what.isolation == Isolation::Process}}));
   if (!request.open()) return failed("no request for the trial");
-  served.process_ = spawn(request.get(), served.directory_ + "/log");
+  served.process_ = spawn(request.get(), served.directory_);
   if (served.process_ == 0) return failed("no process for the trial");
   served.ended_ = FileDescriptor{::pidfd_open(served.process_, 0)};
   if (auto problem = served.wait_until_ready(); !problem.empty()) return problem;
@@ -286,12 +301,19 @@ std::vector<std::string> Served::forced() const {
   return found;
 }
 
+std::string Served::failed_drain() const {
+  const auto found = behind(log(), "plugin " + std::string{kUnderTrial} + ": drain() ");
+  return found.empty() ? "" : "drain() " + found.front();
+}
+
 std::string Served::crash_site() const {
   // The line is that of crash/crash_box.cpp.
   static const std::regex kSite{
       R"(thread=(\S+) (in(?: a call of)?) plugin (\S+) generation \d+ at offset (0x[0-9a-f]+))"};
   static const std::regex kCall{"last call into a plugin: (.*) of plugin"};
-  const auto lines = behind(log(), "switchyard: crashed ");
+  constexpr std::string_view kMark = "switchyard: crashed ";
+  const auto all = log();
+  const auto lines = behind(all, kMark);
   if (lines.empty()) return {};
   std::string clause;
   std::smatch said;
@@ -300,6 +322,9 @@ std::string Served::crash_site() const {
              said.str(4) + ") on thread " + said.str(1);
   }
   if (std::regex_search(lines.front(), said, kCall)) clause += ", during " + said.str(1);
+  if (const auto words = last_printed(std::string_view{all}.substr(0, all.find(kMark)));
+      !words.empty())
+    clause += ", after it had printed: " + words;
   return clause;
 }
 

@@ -33,13 +33,14 @@ struct ServedPlugin {
   std::vector<std::string> protocols{};
   std::uint64_t drain_ms = 2'000; ///< from the drain until connections are cut
   Isolation isolation = Isolation::None;
+  bool hands_back = false; ///< every hand-over of an exclusive plugin fails once it is made
 };
 
 /// Its name in the configuration that is made.
 inline constexpr std::string_view kUnderTrial = "trial";
 
-/// A whole server in a process of its own, with a directory of its own, that serves a plugin. Ended
-/// and cleaned up by the destructor.
+/// A whole server in a process of its own, that works in a directory of its own and serves a
+/// plugin. Ended and cleaned up by the destructor.
 class Served {
 public:
   /// Starts it and waits until it is ready; a sentence when it does not come up: what the host
@@ -90,7 +91,11 @@ public:
   /// 2 s and was cut".
   [[nodiscard]] std::vector<std::string> forced() const;
 
-  /// Where the crash box has seen a crash, as a clause; empty when it has seen none.
+  /// How a drain() of it has failed, in the host's words; empty when none has.
+  [[nodiscard]] std::string failed_drain() const;
+
+  /// Where the crash box has seen a crash, and what was printed right before it, as a clause; empty
+  /// when it has seen none.
   [[nodiscard]] std::string crash_site() const;
 
   /// How processes of the plugin have ended that were not to, in the host's words.

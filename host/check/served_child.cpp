@@ -50,6 +50,7 @@ int serve_on_trial() {
   config.limits.drain_timeout =
       std::chrono::milliseconds{request.at("drain_ms").to_number<std::int64_t>()};
   config.swap.window = 0ms;
+  if (request.at("hands_back").as_bool()) config.swap.pause = 0ms;
   // One that is demultiplexed, for plugins without a protocol; then one a protocol.
   config.listeners.push_back(listener("server", ""));
   for (const auto& protocol : request.at("protocols").as_array()) {

@@ -39,16 +39,20 @@ bool left(const Served& served) {
 }
 
 /// One swap, with a connection of each protocol open across the flip. False: enough is known.
-bool swap_once(Served& served, std::uint32_t number, CaseResult& result) {
+bool swap_once(Served& served, const Examined& plugin, std::uint32_t number, CaseResult& result) {
   const auto when = "in swap " + std::to_string(number);
   std::vector<Peer> across;
-  for (const auto port : served.ports()) {
-    if (auto peer = Peer::connect(port)) across.push_back(*std::move(peer));
+  for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
+    auto peer = Peer::connect(served.ports()[protocol]);
+    if (!peer) continue;
+    if (number % 2 == 0) peer->say(plugin.request(protocol));
+    across.push_back(*std::move(peer));
   }
   const auto swapped = served.swap();
   if (judge_alive(served, when, result)) return false;
   if (!swapped) {
-    result.find(when + ", the new generation was refused: " + said_by_host(swapped.error()));
+    result.find(with_errors(
+        served, when + ", the new generation was refused: " + said_by_host(swapped.error())));
     return false;
   }
   across.clear(); // their peers go, and the old generation with them
@@ -61,6 +65,39 @@ bool swap_once(Served& served, std::uint32_t number, CaseResult& result) {
   return !judge_alive(served, when, result);
 }
 
+/// How many of its protocols give the answer that the manifest promises.
+std::size_t answering(const Served& served, const Examined& plugin) {
+  std::size_t count = 0;
+  for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
+    const auto& promised = plugin.manifest.protocols[protocol].trial;
+    const auto peer = promised ? Peer::connect(served.ports()[protocol]) : std::nullopt;
+    if (!peer) continue;
+    peer->say(promised->send);
+    if (peer->hears(promised->answer)) ++count;
+  }
+  return count;
+}
+
+/// What no swap that succeeds asks of an exclusive plugin: to go on after its quiesce().
+void hand_back(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
+  auto wanted = served_plugin(trial, plugin);
+  wanted.hands_back = true;
+  auto served = Served::start(wanted);
+  if (!served) return result.find(said_by_host(served.error()));
+  const auto before = answering(*served, plugin);
+  static_cast<void>(served->swap());
+  const std::string when = "after a swap that had failed";
+  if (judge_alive(*served, when, result)) return;
+  if (served->plugin()["state"] != "serving" || answering(*served, plugin) < before) {
+    return result.find(with_errors(
+        *served,
+        when + ", the old generation did not serve again: take_over() also comes to an instance "
+               "that has quiesced, and must undo that"));
+  }
+  served->signal(SIGTERM);
+  judge_end(*served, plugin, when, result);
+}
+
 } // namespace
 
 void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
@@ -71,7 +108,7 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   ProcessState before;
   std::uint32_t done = 0;
   while (done < trial.swaps) {
-    if (!swap_once(*served, done + 1, result)) break;
+    if (!swap_once(*served, plugin, done + 1, result)) break;
     if (++done == kWarm) before = served->state();
     if (served->retained().size() >= kRetainedTold) break;
   }
@@ -90,6 +127,9 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
         "allocated");
   served->signal(SIGTERM);
   judge_end(*served, plugin, "after " + std::to_string(done) + " swaps", result);
+  if (!plugin.manifest.exclusive || result.verdict == Verdict::Found) return;
+  result.did += ", and one that fails";
+  hand_back(trial, plugin, result);
 }
 
 } // namespace switchyard::host

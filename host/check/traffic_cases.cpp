@@ -102,8 +102,9 @@ void come_and_go(const PluginCheck& trial, const Examined& plugin, CaseResult& r
   under(
       trial,
       plugin,
-      [](Peer& peer, std::size_t at) {
-        switch (at / 7 % 5) {
+      [&plugin](Peer& peer, std::size_t at) {
+        const auto request = plugin.request(at % plugin.manifest.protocols.size());
+        switch (at / 7 % 9) {
         case 0: break; // says nothing
         case 1: peer.shut_write(); break;
         case 2:
@@ -114,6 +115,16 @@ void come_and_go(const PluginCheck& trial, const Examined& plugin, CaseResult& r
           peer.say("\n");
           peer.shut_write();
           break;
+        case 4: peer.say(request); break; // and reads no answer
+        case 5:
+          peer.say(request);
+          peer.shut_write();
+          break;
+        case 6:
+          peer.say(request);
+          peer.reset();
+          break;
+        case 7: peer.say(request.substr(0, request.size() / 2)); break;
         default: peer.reset();
         }
       },

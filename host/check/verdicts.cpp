@@ -94,6 +94,13 @@ std::string said_by_host(std::string sentence) {
   return sentence;
 }
 
+std::string with_errors(const Served& served, std::string sentence) {
+  for (const auto& error : served.errors())
+    sentence +=
+        "; the log says: " + error.substr(std::min(error.find_first_not_of(' '), error.size()));
+  return sentence;
+}
+
 void judge_end(
     Served& served, const Examined& plugin, const std::string& when, CaseResult& result) {
   const auto how = served.end(kEndLimit);
@@ -108,6 +115,10 @@ void judge_end(
   judge_process(served, when, result);
   judge_retained(served, plugin, result);
   judge_timers(served, result);
+  if (const auto failed = served.failed_drain(); !failed.empty())
+    result.find(
+        when + ", " + failed +
+        ": a server then cuts its connections; return SY_OK, and call done() when none is left");
 }
 
 bool judge_drained(const Served& served, const std::string& when, CaseResult& result) {

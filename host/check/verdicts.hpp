@@ -16,6 +16,9 @@ namespace switchyard::host {
 /// A sentence of the host's without the name that the trial gave the plugin.
 [[nodiscard]] std::string said_by_host(std::string sentence);
 
+/// `sentence`, and the last errors of a log that its author will not see.
+[[nodiscard]] std::string with_errors(const Served& served, std::string sentence);
+
 /// Waits for the end of a server that has been told to, and finds what is wrong with it: a crash, a
 /// hang, code that had to stay. `when` is a clause about the plugin: "drained with …".
 void judge_end(Served& served, const Examined& plugin, const std::string& when, CaseResult& result);

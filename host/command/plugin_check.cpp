@@ -2,6 +2,7 @@
 #include "report.hpp"
 
 #include <host/check/check.hpp>
+#include <host/check/scratch.hpp>
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
@@ -63,9 +64,7 @@ json::object to_json(const CheckOrder& order, const CheckReport& report) {
       {"cases", std::move(cases)}};
 }
 
-} // namespace
-
-ExitCode plugin_check(const CheckOrder& order) {
+ExitCode check_and_tell(const CheckOrder& order) {
   PluginCheck trial{
       .file = order.file,
       .config = order.config,
@@ -92,6 +91,13 @@ ExitCode plugin_check(const CheckOrder& order) {
         (findings == 1 ? " finding\n" : " findings\n"));
   }
   return findings == 0 ? kDone : kFailed;
+}
+
+} // namespace
+
+ExitCode plugin_check(const CheckOrder& order) {
+  const auto code = in_scratch([&] { return check_and_tell(order); });
+  return code ? static_cast<ExitCode>(*code) : report(order.output, kFailed, code.error());
 }
 
 } // namespace switchyard::host

@@ -121,14 +121,25 @@ list(APPEND versions exclusive_other)
 
 # Versions of a plugin, one a fault, for `plugin check`.
 set(faulty ${CMAKE_CURRENT_BINARY_DIR}/faulty)
-foreach(version good leaves_a_descriptor leaves_a_descriptor_each leaves_memory leaves_a_thread leaves_a_timer
-    keeps_ticking never_drains keeps_connections crashes_on_a_byte hangs_in_stop nodelete)
-  switchyard_add_plugin(faulty_${version}
-    SOURCES faulty/faulty.c MANIFEST faulty/manifest.json LINK switchyard_warnings)
-  set_target_properties(faulty_${version} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${faulty})
-  string(TOUPPER ${version} macro)
-  target_compile_definitions(faulty_${version} PRIVATE ${macro} _GNU_SOURCE)
-endforeach()
+function(switchyard_faulty manifest)
+  foreach(version IN LISTS ARGN)
+    switchyard_add_plugin(faulty_${version} SOURCES faulty/faulty.c MANIFEST ${manifest} LINK switchyard_warnings)
+    set_target_properties(faulty_${version} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${faulty})
+    string(TOUPPER ${version} macro)
+    target_compile_definitions(faulty_${version} PRIVATE ${macro} _GNU_SOURCE)
+  endforeach()
+endfunction()
+switchyard_faulty(faulty/manifest.json good leaves_a_descriptor leaves_a_descriptor_each leaves_memory leaves_a_thread
+  leaves_a_timer keeps_ticking never_drains fails_to_drain keeps_connections crashes_on_a_byte hangs_in_stop nodelete)
+file(READ faulty/manifest.json manifest)
+string(JSON manifest SET "${manifest}" protocols 0 trial "{\"send\": \"61736b0a\", \"answer\": \"6f6b0a\"}") # "ask\n", "ok\n"
+file(CONFIGURE OUTPUT ${faulty}/promised.json CONTENT "${manifest}" @ONLY)
+switchyard_faulty(${faulty}/promised.json asserts_when_asked logs_why_it_closes)
+string(JSON manifest REMOVE "${manifest}" protocols 0 trial send)
+string(JSON manifest SET "${manifest}" exclusive true)
+string(JSON manifest SET "${manifest}" state "{\"version\": 1}")
+file(CONFIGURE OUTPUT ${faulty}/exclusive.json CONTENT "${manifest}" @ONLY)
+switchyard_faulty(${faulty}/exclusive.json goes_on stays_closed)
 
 target_link_options(faulty_nodelete PRIVATE -Wl,-z,nodelete)
 

@@ -1,15 +1,18 @@
 """`switchyard plugin check`: good plugins pass, and what is wrong with each bad one is said in a sentence."""
 
 import concurrent.futures
+import glob
 import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import tempfile
 import unittest
 
 import server
+from process import Process, settles
 
 FAULTY = pathlib.Path(os.environ["SWITCHYARD_FAULTY"])
 LIMIT = 400  # seconds; a machine that does other things as well
@@ -27,15 +30,18 @@ FAULTS = {
     "never_drains": ("life", r"it did not drain within 10 s and was cut although no peer was left: .* call done\(\) of drain\(\)"),
     "keeps_connections": ("connections", r"^\d+ of 400 connections stayed open 10 s after their peers had gone: close one whose peer"),
     "crashes_on_a_byte": ("nonsense", r"^while malformed connections came \(--seed 1\), the process ended: it was ended by SIGSEGV" + SITE),
+    "fails_to_drain": ("life", r"^after a life without a connection, drain\(\) failed.*return SY_OK"),
+    "logs_why_it_closes": ("swaps", r"^in swap 1, the new generation was refused: .*; the log says: plugin.trial: no table$"),
+    "stays_closed": ("swaps", r"^after a swap that had failed, the old generation did not serve again: take_over\(\)"),
     "hangs_in_stop": ("life", r"^its code had to stay in memory: .*stop\(\) did not return within 5 s"),
 }  # fmt: skip
 if not server.SOAK:  # limits that pass while everybody waits
     del FAULTS["keeps_connections"], FAULTS["never_drains"]
 
 
-def check(file, *options):
+def check(file, *options, cwd=None):
     done = subprocess.run(
-        [server.BINARY, "plugin", "check", "--json", *options, file], capture_output=True, text=True, timeout=LIMIT
+        [server.BINARY, "plugin", "check", "--json", *options, file], capture_output=True, text=True, timeout=LIMIT, cwd=cwd
     )
     return done.returncode, json.loads(done.stdout)
 
@@ -74,6 +80,26 @@ class GoodPlugins(unittest.TestCase):
             raft = {"node": "a", "bootstrap": True, "data_dir": directory}
             self.passes(server.PLUGINS / "raft_kv.so", "--with", f"{server.PLUGINS / 'raft.so'}={json.dumps(raft)}")
 
+    def test_nothing_is_written_where_the_author_stands(self):
+        with tempfile.TemporaryDirectory() as directory:
+            os.mkdir(f"{directory}/data")
+            raft = f'{server.PLUGINS / "raft.so"}={{"node": "a"}}'
+            code, report = check(server.PLUGINS / "raft_kv.so", "--quick", "--with", raft, cwd=directory)
+            self.assertEqual((code, findings(report), os.listdir(f"{directory}/data")), (0, {}, []))
+
+    def test_nothing_is_left_when_it_is_interrupted(self):
+        for number in signal.SIGINT, signal.SIGTERM:
+            with tempfile.TemporaryDirectory() as directory:
+                words = [server.BINARY, "plugin", "check", server.PLUGINS / "echo.so"]
+                checker = Process(words, env=os.environ | {"TMPDIR": directory})
+                self.addCleanup(checker.kill)
+                self.assertTrue(settles(lambda: glob.glob(f"{directory}/**/control.sock", recursive=True)))
+                checker.signal(number)
+                self.assertEqual((checker.wait(), os.listdir(directory)), (-number, []))
+
+    def test_one_that_is_exclusive(self):
+        self.passes(FAULTY / "faulty_goes_on.so")
+
     def test_one_that_closes_at_once(self):
         self.passes(FAULTY / "faulty_good.so")
 
@@ -93,6 +119,14 @@ class BadPlugins(unittest.TestCase):
                 found = findings(report)
                 self.assertIn(case, found)
                 self.assertTrue(any(re.search(sentence, finding) for finding in found[case]), found)
+
+    def test_a_request_is_sent_and_a_failed_assertion_told_with_its_place(self):
+        file = FAULTY / "faulty_asserts_when_asked.so"
+        finding = findings(check(file, "--quick")[1])["connections"][0]
+        self.assertRegex(finding, r"SIGABRT in a call of the plugin .*, after it had printed: .*faulty\.c:\d+: heard: Assertion")
+        offset = re.search(r"at offset (0x[0-9a-f]+)", finding)[1]
+        function = subprocess.run(["addr2line", "-f", "-e", file, hex(int(offset, 16) - 1)], capture_output=True, text=True).stdout
+        self.assertRegex(function, r"^heard\b")
 
     def test_an_end_of_its_process_is_a_finding(self):
         code, report = check(FAULTY / "faulty_crashes_on_a_byte.so", "--quick", "--isolated")

@@ -3,6 +3,8 @@
 #include <switchyard/loops.h>
 #include <switchyard/plugin.h>
 
+#undef NDEBUG
+#include <assert.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
@@ -15,6 +17,7 @@ struct sy_instance {
   const sy_host* host;
   const sy_loops* loops;
   volatile int ticks; /* that are wanted, which is none once it is destroyed */
+  volatile int closed;
 };
 
 struct guest {
@@ -95,6 +98,8 @@ static void heard(void* context, sy_status status, size_t size) {
   struct guest* const guest = context;
 #if defined(CRASHES_ON_A_BYTE)
   if (size > 0 && memchr(guest->said, 0xff, size) != NULL) raise(SIGSEGV);
+#elif defined(ASSERTS_WHEN_ASKED)
+  assert(size != 4 || memcmp(guest->said, "ask\n", 4) != 0);
 #elif defined(KEEPS_CONNECTIONS)
   if (size == 0) return;
 #endif
@@ -113,8 +118,14 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   guest->connection = connection;
 #if defined(LEAVES_A_DESCRIPTOR_EACH)
   if (dup(0) < 0) return SY_INTERNAL;
+#elif defined(GOES_ON) || defined(STAYS_CLOSED)
+  const sy_bytes answer = {"ok\n", 3};
+  size_t written = 0;
+  if (!instance->closed) (void)connection->api->try_write(connection, &answer, 1, &written);
+#elif defined(LOGS_WHY_IT_CLOSES)
+  instance->host->log(instance->host, SY_LOG_ERROR, (sy_string){"no table", 8});
 #endif
-#if defined(KEEPS_CONNECTIONS) || defined(CRASHES_ON_A_BYTE)
+#if defined(KEEPS_CONNECTIONS) || defined(CRASHES_ON_A_BYTE) || defined(ASSERTS_WHEN_ASKED)
   listen_to(guest);
 #else
   (void)listen_to; /* it has nothing to say to anybody */
@@ -134,6 +145,8 @@ drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* contex
   (void)instance, (void)deadline;
 #if defined(NEVER_DRAINS)
   (void)done, (void)context;
+#elif defined(FAILS_TO_DRAIN)
+  if (done != NULL || context != NULL) return SY_INTERNAL;
 #else
   done(context);
 #endif
@@ -158,6 +171,22 @@ static void destroy(sy_instance* instance) {
   free(instance);
 }
 
+#if defined(GOES_ON) || defined(STAYS_CLOSED)
+static sy_status quiesce(sy_instance* instance, const sy_state_sink* sink, sy_error* error) {
+  (void)sink, (void)error;
+  instance->closed = 1;
+  return SY_OK;
+}
+
+static sy_status take_over(sy_instance* instance, const sy_state* state, sy_error* error) {
+  (void)instance, (void)state, (void)error;
+#if defined(GOES_ON)
+  instance->closed = 0;
+#endif
+  return SY_OK;
+}
+#endif
+
 SY_MANIFEST_NOTE(SY_MANIFEST_JSON);
 
 SY_EXPORT const sy_plugin switchyard_plugin_v0;
@@ -179,4 +208,8 @@ const sy_plugin switchyard_plugin_v0 = {
     .abort_all = abort_all,
     .stop = stop,
     .destroy = destroy,
+#if defined(GOES_ON) || defined(STAYS_CLOSED)
+    .quiesce = quiesce,
+    .take_over = take_over,
+#endif
 };
