@@ -1,7 +1,26 @@
+#include <plugins/catalog/archive/state_file.hpp>
 #include <plugins/catalog/instance.hpp>
 #include <plugins/catalog/interface/state.hpp>
 
+#include <filesystem>
+
 namespace switchyard::catalog {
+namespace {
+
+/// To open the state is to write: closed on a full disk it stays closed, and now it can be read.
+/// Throws Failure.
+void prove_room(const std::string& directory) {
+  constexpr std::size_t kBytes = 256 * 1024;
+  std::error_code hidden;
+  if (!std::filesystem::exists(directory, hidden) && !hidden) return; // it is made anew
+  try {
+    StateFile{directory}.append(std::vector<std::byte>(kBytes));
+  } catch (const Failure& failure) {
+    throw Failure{SY_CLOSED, directory + " could not be opened again: " + failure.what()};
+  }
+}
+
+} // namespace
 
 Instance::Instance(Host host, std::string_view config)
     : server_{host, parse_config(config)},
@@ -42,6 +61,7 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
 
 /// Hands over which keys nobody may lock yet, and for how long: the log does not say it.
 void Instance::quiesce(const StateSink& sink) {
+  prove_room(server_.config().data_dir);
   archives_.close();
   streams_.end();
   server_.let_go();

@@ -107,8 +107,13 @@ Machine::Machine(
 
 std::shared_ptr<Store> Machine::open(const std::string& name) {
   return std::make_shared<Store>(
-      (fs::path{directory_} / name).string(), [this, name](std::uint64_t index) {
+      (fs::path{directory_} / name).string(),
+      [this, name](std::uint64_t index) {
         if (is_current(name)) raft_.durable(index);
+      },
+      [host = host_](std::string_view line) {
+        logged_at_boundary(
+            host, [&] { host.log(SY_LOG_WARN, "RocksDB complains text=" + std::string{line}); });
       });
 }
 

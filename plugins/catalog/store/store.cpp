@@ -4,10 +4,14 @@
 #include <plugins/catalog/store/store.hpp>
 
 #include <rocksdb/cache.h>
+#include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
 
+#include <array>
+#include <cstdarg>
+#include <cstdio>
 #include <deque>
 #include <utility>
 
@@ -75,16 +79,36 @@ void visit_all(
   throw_unless_ok(at.status(), "the state cannot be read");
 }
 
-rocksdb::Options options_of(std::shared_ptr<rocksdb::EventListener> listener) {
+/// In the place of RocksDB's file LOG, at which Debian's 7.8 ends the process by an assertion once
+/// a line could not be written.
+class Complaints final : public rocksdb::Logger {
+public:
+  explicit Complaints(Store::Complain complain)
+      : Logger{rocksdb::ERROR_LEVEL}, complain_{std::move(complain)} {}
+
+  void Logv(const char*, std::va_list) override {} // headers: its version and options
+
+  [[gnu::format(printf, 3, 0)]] void
+  Logv(rocksdb::InfoLogLevel level, const char* format, std::va_list arguments) override {
+    if (level < rocksdb::ERROR_LEVEL || level > rocksdb::FATAL_LEVEL) return;
+    std::array<char, 512> line{};
+    std::vsnprintf(line.data(), line.size(), format, arguments);
+    complain_(line.data());
+  }
+
+private:
+  const Store::Complain complain_;
+};
+
+rocksdb::Options
+options_of(std::shared_ptr<rocksdb::EventListener> listener, Store::Complain complain) {
   rocksdb::Options options;
   options.create_if_missing = true;
   options.write_buffer_size = kWriteBufferBytes;
   options.arena_block_size = 256U << 10; // what an idle one takes
   options.max_open_files = kOpenFilesMax;
   options.max_background_jobs = 2;
-  options.keep_log_file_num = 2;
-  options.max_log_file_size = 1U << 20;
-  options.info_log_level = rocksdb::WARN_LEVEL;
+  options.info_log = std::make_shared<Complaints>(std::move(complain));
   options.listeners.push_back(std::move(listener));
   options.row_cache = rocksdb::NewLRUCache(kRowCacheBytes);
   rocksdb::BlockBasedTableOptions table;
@@ -223,11 +247,11 @@ private:
   std::deque<std::pair<std::uint64_t, std::uint64_t>> waiting_; ///< sequence number, index
 };
 
-Store::Store(const std::string& directory, Durable durable)
+Store::Store(const std::string& directory, Durable durable, Complain complain)
     : flushes_{std::make_shared<Flushes>(std::move(durable))} {
   rocksdb::DB* opened = nullptr;
   throw_unless_ok(
-      rocksdb::DB::Open(options_of(flushes_), directory, &opened),
+      rocksdb::DB::Open(options_of(flushes_, std::move(complain)), directory, &opened),
       "the state in " + directory + " cannot be opened");
   database_.reset(opened, [closed = closed_](rocksdb::DB* database) {
     delete database;

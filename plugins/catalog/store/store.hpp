@@ -81,8 +81,11 @@ public:
   /// Told when what was committed up to `index` survives a crash. On a thread of RocksDB; quick.
   using Durable = std::function<void(std::uint64_t index)>;
 
+  /// Told the errors that RocksDB logs, also of what it does on its own. Any thread; never throws.
+  using Complain = std::function<void(std::string_view line)>;
+
   /// Opens the database in `directory`, which is made if only it is missing. Throws Failure.
-  Store(const std::string& directory, Durable durable);
+  Store(const std::string& directory, Durable durable, Complain complain);
 
   /// Everything committed is durable then, unless the disk fails.
   ~Store();

@@ -58,7 +58,9 @@ private:
     return ::mkdtemp(pattern.data()) == nullptr ? "" : pattern;
   }
 
-  void open() { store_ = std::make_unique<Store>(directory_, durable_); }
+  void open() {
+    store_ = std::make_unique<Store>(directory_, durable_, [](std::string_view) {});
+  }
 
   std::string directory_;
   Store::Durable durable_;

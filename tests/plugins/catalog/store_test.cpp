@@ -1,8 +1,11 @@
 #include "store.hpp"
 
+#include <switchyard/failure.hpp>
+
 #include <plugins/catalog/store/key.hpp>
 
 #include <gtest/gtest.h>
+#include <tests/full_disk.hpp>
 
 #include <atomic>
 #include <map>
@@ -176,6 +179,22 @@ TEST(Store, HasThatIndexAgainAfterItWasClosed) {
   store.apply(7, [](Transaction&) {});
   store.reopen();
   EXPECT_EQ(store->applied(), 7U);
+}
+
+TEST(Store, FailsOnAFullDiskAndOpensAgainWhenThereIsRoom) {
+  TemporaryStore store;
+  store.apply(1, [](Transaction& transaction) { transaction.put("ka", "1"); });
+  store->flush_and_wait();
+  store.apply(2, [](Transaction& transaction) { transaction.put("kb", "2"); });
+  {
+    const FullDisk full;
+    EXPECT_THROW(store->flush_and_wait(), Failure);
+    EXPECT_EQ(keys_below(*store->snapshot(), "k"), (Keys{"ka", "kb"}));
+    EXPECT_THROW(store.reopen(), Failure);
+  }
+  store.reopen();
+  EXPECT_EQ(store->applied(), 1U);
+  EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"ka"});
 }
 
 TEST(Store, TellsWhatIsDurableAndHasItAgain) {
