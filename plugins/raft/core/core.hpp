@@ -272,6 +272,7 @@ private:
   void finish_reads();
 
   // transfer.cpp
+  [[nodiscard]] std::string successor(Time now) const;
   void advance_transfer(Time now);
 
   // core.cpp

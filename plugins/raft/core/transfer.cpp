@@ -1,20 +1,31 @@
 #include <plugins/raft/core/core.hpp>
 
+#include <tuple>
+
 namespace switchyard::raft {
+
+/// Of the voters that answer the one that has most; of equals the next by name, round and round, so
+/// that two which cannot lead do not pass it between them. Empty: there is no other voter.
+std::string Core::successor(Time now) const {
+  std::string best;
+  std::optional<std::tuple<bool, std::uint64_t, bool>> best_rank;
+  for (const auto& [id, peer] : peers_) {
+    const auto* member = configurations_.latest().find(id);
+    if (member == nullptr || !member->voter()) continue;
+    const bool answers =
+        peer.heartbeat_failures == 0 && now - peer.last_contact < settings_.heartbeat_timeout;
+    const std::tuple rank{answers, peer.match, id > settings_.id};
+    if (best_rank && rank <= *best_rank) continue;
+    best = id;
+    best_rank = rank;
+  }
+  return best;
+}
 
 void Core::transfer(CallId call, std::string_view server, Time now) {
   if (!accepts(call, now)) return;
-  const auto& members = configurations_.latest();
-  std::string target{server};
-  std::uint64_t furthest = 0;
-  for (const auto& [id, peer] : peers_) {
-    const auto* member = members.find(id);
-    const bool votes = member != nullptr && member->voter();
-    if (!server.empty() || !votes || (!target.empty() && peer.match <= furthest)) continue;
-    target = id;
-    furthest = peer.match;
-  }
-  const auto* member = members.find(target);
+  const auto target = server.empty() ? successor(now) : std::string{server};
+  const auto* member = configurations_.latest().find(target);
   if (member == nullptr || !member->voter() || target == settings_.id) {
     return finish(call, Outcome::Refused);
   }

@@ -280,6 +280,8 @@ void Node::end_snapshot(std::uint64_t request, bool whole) {
         to_restore_.push_back(request);
         work_.notify_one();
       } else {
+        if (receipt->failed && !receipt->call)
+          snapshot_error_ = "a snapshot cannot be received: " + error;
         receipts_.erase(request);
         refuse_state(*receipt, SY_INVALID, error, effects);
         core.snapshot_failed(request, error, time);
@@ -443,6 +445,7 @@ void Node::health() {
   const std::lock_guard lock{mutex_};
   if (!disk_error_.empty()) throw Failure{SY_INTERNAL, disk_error_};
   if (!machine_error_.empty()) throw Failure{SY_INTERNAL, machine_error_};
+  if (!snapshot_error_.empty()) throw Failure{SY_INTERNAL, snapshot_error_};
 }
 
 } // namespace switchyard::raft

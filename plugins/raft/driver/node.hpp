@@ -364,6 +364,8 @@ private:
   std::vector<std::shared_ptr<const Machine>> displaced_; ///< are to be told
   bool machine_placed_ = false;
   std::string machine_error_;
+  Time machine_failed_at_{};         ///< since when, if there is one
+  std::string snapshot_error_;       ///< why the leader's last was not taken; until something is
   std::optional<Time> machine_seen_; ///< when it last had one
   Time gives_way_after_{};           ///< when it cannot apply and leads again
   std::string inherited_error_;      ///< of the state machine that is about to be bound

@@ -24,6 +24,7 @@ void Node::carry_out(Append& action, Effects&) {
   if (from <= log_->last_index()) log_->truncate(from);
   for (const auto& entry : action.entries)
     log_->append(entry);
+  snapshot_error_.clear();
   wanted_ = action.write;
 }
 
@@ -33,6 +34,7 @@ void Node::carry_out(InstallSnapshot& action, Effects&) {
   known_snapshot_ = snapshot_ = receipts_.at(action.request)->file;
   installing_ = action.request;
   install_written_ = false;
+  snapshot_error_.clear();
   wanted_ = action.write;
   metrics_.snapshots_received.add();
 }

@@ -156,6 +156,7 @@ void Node::tell_ended(const Effects& effects, std::unique_lock<std::mutex>& lock
 
 void Node::machine_failed(std::string text) {
   machine_error_ = std::move(text);
+  machine_failed_at_ = now();
   host_.log(SY_LOG_ERROR, "nothing more is applied: " + machine_error_);
   give_way();
 }
@@ -321,7 +322,8 @@ void Node::restore_received(std::unique_lock<std::mutex>& lock) {
     }
   } else {
     if (!receipt->cancelled && !receipt->call) {
-      host_.log(SY_LOG_ERROR, "a snapshot cannot be restored: " + error);
+      snapshot_error_ = "a snapshot cannot be restored: " + error;
+      host_.log(SY_LOG_ERROR, snapshot_error_);
     }
     files_.post([this, meta = receipt->meta] { remove_received(meta); });
     receipts_.erase(request);

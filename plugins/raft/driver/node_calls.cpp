@@ -102,7 +102,9 @@ sy_status Node::state(sy_raft_tell tell, void* context) {
     state.configuration_committed = state.configuration_index <= state.commit_index ? 1 : 0;
     state.machine = machine_ && machine_placed_ ? 1 : 0;
     if (core_->role() != Role::Leader) {
-      const std::chrono::nanoseconds silence = now() - std::max(core_->last_contact(), led_until_);
+      auto contact = std::max(core_->last_contact(), led_until_);
+      if (!machine_error_.empty()) contact = std::min(contact, machine_failed_at_);
+      const std::chrono::nanoseconds silence = now() - contact;
       state.last_contact = static_cast<std::uint64_t>(silence.count());
     }
   }

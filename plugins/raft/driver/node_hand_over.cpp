@@ -125,6 +125,7 @@ void Node::take_over(const HandOver& handed, int lock) {
       refuse("its snapshot is older than entry " + std::to_string(handed.snapshot_index));
     }
     (machine_ ? machine_error_ : inherited_error_) = handed.machine_error;
+    machine_failed_at_ = now(); // or earlier, which the format does not say
     led_ = handed.leads;
   });
   if (std::exchange(led_, false)) campaign();

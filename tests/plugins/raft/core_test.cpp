@@ -101,6 +101,57 @@ TEST_F(RaftCore, TakesNothingOfBeforeAServerLeftForNews) {
   EXPECT_EQ(sent, core.log().last_index());
 }
 
+/// Whom s2 of three voters asks to lead, when all but `silent` have answered for a while.
+std::string successor_of_s2(std::string_view silent) {
+  constexpr auto kVoter = raftwire::Suffrage::Voter;
+  Durable durable;
+  durable.ballot = {1, {}};
+  durable.log.append(1);
+  durable.configurations.push_back(
+      {1, {{{kVoter, "s1", "s1:1"}, {kVoter, "s2", "s2:1"}, {kVoter, "s3", "s3:1"}}}});
+  Settings settings;
+  settings.id = "s2";
+  settings.address = "s2:1";
+  AnySize sizes;
+  Core core{settings, std::move(durable), sizes, [] { return std::uint64_t{0}; }, kBegin};
+  auto now = kBegin;
+  std::string asked;
+  const auto settle = [&](std::string_view gone) {
+    for (auto actions = core.take_actions(); !actions.empty(); actions = core.take_actions()) {
+      for (auto& action : actions) {
+        if (const auto* write = std::get_if<SaveBallot>(&action)) core.persisted(write->write, now);
+        if (const auto* write = std::get_if<Append>(&action)) core.persisted(write->write, now);
+        const auto* send = std::get_if<Send>(&action);
+        if (send == nullptr) continue;
+        if (std::holds_alternative<raftwire::TimeoutNowRequest>(send->message)) {
+          asked = send->server;
+        } else if (send->server == gone) {
+          core.failed(send->id, now);
+        } else if (const auto* pre = std::get_if<raftwire::PreVoteRequest>(&send->message)) {
+          core.answered(send->id, raftwire::PreVoteAnswer{{}, pre->term, true}, {}, now);
+        } else if (const auto* vote = std::get_if<raftwire::RequestVoteRequest>(&send->message)) {
+          core.answered(send->id, raftwire::RequestVoteAnswer{{}, vote->term, true}, {}, now);
+        } else {
+          const raftwire::AppendEntriesAnswer good{{}, core.term(), 0, true, false};
+          core.answered(send->id, good, {}, now);
+        }
+      }
+    }
+  };
+  for (int turns = 0; turns < 40; ++turns) {
+    core.advance(now = core.next_deadline());
+    settle(turns < 10 ? "" : silent); // it has everything by then
+  }
+  core.transfer(1, "", now);
+  settle(silent);
+  return asked;
+}
+
+TEST(RaftCoreTransfer, GoesToTheNextByNameThatAnswers) {
+  EXPECT_EQ(successor_of_s2(""), "s3");
+  EXPECT_EQ(successor_of_s2("s3"), "s1");
+}
+
 /// Two voters: s1 was removed, and elected once more before s2 knew.
 TEST(RaftCoreRemoved, LeadsNoLongerThanItTakesToSaySo) {
   constexpr auto kVoter = raftwire::Suffrage::Voter;

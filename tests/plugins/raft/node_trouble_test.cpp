@@ -5,10 +5,9 @@
 #include <plugins/raft/snapshot/snapshot_store.hpp>
 #include <proto/raftwire/answer.hpp>
 
-#include <sys/resource.h>
+#include <tests/full_disk.hpp>
 
 #include <array>
-#include <csignal>
 
 namespace switchyard::raft {
 namespace {
@@ -255,25 +254,6 @@ TEST_F(RaftTrouble, LetsAnotherServerLeadWhenItCanApplyNothing) {
   }));
 }
 
-/// No file of this process may grow, as on a disk that is full.
-class FullDisk {
-public:
-  FullDisk() {
-    std::signal(SIGXFSZ, SIG_IGN); // the write fails instead
-    ::getrlimit(RLIMIT_FSIZE, &before_);
-    const rlimit none{0, before_.rlim_max};
-    ::setrlimit(RLIMIT_FSIZE, &none);
-  }
-
-  ~FullDisk() { ::setrlimit(RLIMIT_FSIZE, &before_); }
-
-  FullDisk(const FullDisk&) = delete;
-  FullDisk& operator=(const FullDisk&) = delete;
-
-private:
-  rlimit before_{};
-};
-
 TEST_F(RaftTrouble, CanBeAskedAgainToFoundACluster) {
   make();
   node->begin({});
@@ -425,6 +405,47 @@ TEST_F(RaftReceiving, AppliesAgainWhatAnOlderSnapshotHasTakenBack) {
   node->receive({{leader, 1, entries}});
   EXPECT_TRUE(comes([&] { return one.written().size() == 5; }));
   EXPECT_THAT(one.written(), testing::ElementsAre("a", "b", "c", "b", "c"));
+}
+
+TEST_F(RaftReceiving, IsNotWellUntilItHasRoomForASnapshot) {
+  make();
+  begin_with(one);
+  raftwire::AppendEntriesRequest heartbeat{}; // its term is written while there is room
+  heartbeat.header = request.header;
+  heartbeat.term = 2;
+  const auto earlier = std::make_shared<Leader>();
+  node->receive({{earlier, 0, heartbeat}});
+  EXPECT_EQ(earlier->errors[0].get_future().get(), "");
+  {
+    const FullDisk full;
+    send(0, "a book");
+    EXPECT_NE(leader->errors[0].get_future().get(), "");
+  }
+  EXPECT_THAT(trouble(), testing::HasSubstr("a snapshot cannot be received"));
+  send(1, "a book");
+  EXPECT_EQ(leader->errors[1].get_future().get(), "");
+  EXPECT_EQ(trouble(), "");
+}
+
+/// Those who read what is old are told how old by it.
+TEST_F(RaftReceiving, CountsNoContactSinceItAppliesNothing) {
+  one.keeps = false;
+  make();
+  begin_with(one);
+  send(0, "a book");
+  ASSERT_TRUE(comes([&] { return !trouble().empty(); }));
+  host.advance(kSecond / 2);
+  raftwire::AppendEntriesRequest heartbeat{};
+  heartbeat.header = request.header;
+  heartbeat.term = 2;
+  node->receive({{leader, 1, heartbeat}});
+  std::uint64_t silence = 0;
+  node->state(
+      [](void* into, const sy_raft_state* state) {
+        *static_cast<std::uint64_t*>(into) = state->last_contact;
+      },
+      &silence);
+  EXPECT_GE(silence, kSecond / 2);
 }
 
 /// A follower to which a leader has sent "a book", which its state machine is about to restore.

@@ -175,7 +175,8 @@ typedef struct sy_raft_state {
   const sy_raft_server* servers;    /* of the latest configuration */
   size_t server_count;
   /* Nanoseconds since this server has heard of a leader, has led or has begun, whichever was last;
-   * 0 on the leader. Early providers of ABI 0.9 lack it: SY_HAS. */
+   * at least since its state machine has failed; 0 on the leader. Early providers of ABI 0.9 lack
+   * it: SY_HAS. */
   uint64_t last_contact;
 } sy_raft_state;
 
@@ -213,8 +214,8 @@ typedef struct sy_raft_consensus {
       sy_raft_done done,
       void* context);
 
-  /* Hands leadership to a voter, the one that is furthest if `server` is empty. SY_INVALID: no
-   * other voter of that id. [any thread] */
+  /* Hands leadership to a voter, if `server` is empty the furthest of those that answer.
+   * SY_INVALID: no other voter of that id. [any thread] */
   sy_status (*transfer)(
       void* provider, sy_string server, uint64_t timeout, sy_raft_done done, void* context);
 
