@@ -95,6 +95,7 @@ struct Instance::State {
   std::string why;
   std::string forced;
   std::string unwell;
+  bool lost = false;
   bool retained = false;
   std::uint32_t share = 0; ///< of a Canary
 
@@ -588,8 +589,14 @@ bool Instance::settle_health() {
   return !state_->plugin || !state_->plugin->health_overdue();
 }
 
+void Instance::mark_lost(std::string why) {
+  state_->lost = true;
+  state_->unwell = std::move(why);
+}
+
 std::string_view Instance::unwell() const noexcept {
-  return state_->state == PluginState::Serving ? state_->unwell : std::string_view{};
+  return state_->state == PluginState::Serving || state_->lost ? state_->unwell
+                                                               : std::string_view{};
 }
 
 PluginState Instance::state() const noexcept {

@@ -199,7 +199,11 @@ public:
   /// itself. False when this one has still not answered.
   bool settle_health();
 
-  /// Its sentence while it is Serving and has last said that it is not well, or says nothing.
+  /// It has served, cannot any more, and no other one does in its place.
+  void mark_lost(std::string why);
+
+  /// Its sentence while it is Serving and has last said that it is not well, or says nothing; or
+  /// why it is lost.
   [[nodiscard]] std::string_view unwell() const noexcept;
 
   [[nodiscard]] PluginState state() const noexcept;

@@ -65,7 +65,7 @@ std::string host_metrics(
            Counter,
            std::move(listeners)),
        family("loops_stuck", "Loops without a turn for limits.control_timeout.", Gauge, {stuck}),
-       family("plugins_unwell", "Plugins that serve and are not well.", Gauge, {unwell}),
+       family("plugins_unwell", "Plugins that are not well, or lost in a swap.", Gauge, {unwell}),
        family("log_lines_lost_total", "Lines that standard error did not take.", Counter, {lost})});
 }
 

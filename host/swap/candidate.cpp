@@ -61,6 +61,7 @@ Refusal withdraw(
   auto& lost = plugin.serving();
   const auto number = std::to_string(lost.generation());
   auto refusal = refuse(NotGoneOn, plugin.name(), {number, back.error().text, why.text});
+  lost.mark_lost(refusal.text);
   const auto stuck = reroute(around);
   if (lost.code_stays()) return refusal;
   if (stuck) {

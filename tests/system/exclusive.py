@@ -189,7 +189,9 @@ class Exclusive(unittest.TestCase):
             with wire.dial(server.address) as connection:
                 wire.send(connection, bytes([EXCLUSIVE]))
                 self.assertEqual(wire.read_to_end(connection), b"", "nobody has the tag")
+            self.assertEqual((server.status()["ready"], server.metrics()["switchyard_host_plugins_unwell"]), (False, 1))
             self.swap(server, "good")
+            self.assertTrue(server.status()["ready"])
             counting = Counting(server.address)
             self.assertTrue(settles(lambda: len(counting.numbers) > 10))
             counting.end()
