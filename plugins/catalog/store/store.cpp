@@ -13,6 +13,7 @@
 #include <cstdarg>
 #include <cstdio>
 #include <deque>
+#include <filesystem>
 #include <utility>
 
 namespace switchyard::catalog {
@@ -249,6 +250,8 @@ private:
 
 Store::Store(const std::string& directory, Durable durable, Complain complain)
     : flushes_{std::make_shared<Flushes>(std::move(durable))} {
+  std::error_code later; // RocksDB would make it too, but complains first
+  std::filesystem::create_directory(directory, later);
   rocksdb::DB* opened = nullptr;
   throw_unless_ok(
       rocksdb::DB::Open(options_of(flushes_, std::move(complain)), directory, &opened),
