@@ -142,10 +142,14 @@ void remove(
   set_index(transaction, kServicesIndex, index);
   set_index(transaction, kind_index_name(service.kind), index);
   bool more = false;
-  transaction.scan(prefix_of_name(service.service), [&](std::string_view, std::string_view) {
+  const auto found = [&](std::string_view, std::string_view) {
     more = true;
     return false;
-  });
+  };
+  // Behind it first: when all go in order, what lies before it is erased, and slow to step over.
+  const auto prefix = prefix_of_name(service.service);
+  transaction.scan(prefix, key_in(Table::ServicesOfName, service.service, node, service.id), found);
+  if (!more) transaction.scan(prefix, found);
   if (more) return set_index(transaction, index_name(service.service), index);
   transaction.erase(index_key(index_name(service.service)));
   set_index(transaction, kExtinctionIndex, index);
