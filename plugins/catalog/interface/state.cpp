@@ -30,6 +30,18 @@ const Reader& state_of(const sy_catalog_reader* reader) {
   return *static_cast<const Reader*>(reader->provider_data);
 }
 
+/// Has `look(state, table)` look at the table of that name, which may be one of a peer. False:
+/// there is none, or `look` says so.
+template <class Look>
+bool look_at(const sy_catalog_reader* reader, std::string_view name, Look look) {
+  const auto peer = peer_of_index(name);
+  if (!peer.empty()) name.remove_prefix(index_prefix(peer).size());
+  const auto table = table_named(name);
+  if (!table) return false;
+  if (peer.empty()) return look(state_of(reader), *table);
+  return look(ImportedReader{state_of(reader), peer}, *table);
+}
+
 /// Indexes of what was imported are called as in a snapshot.
 bool find(const Reader& state, Table table, std::string_view key, std::string& record) {
   const auto peer = table == Table::Indexes ? peer_of_index(key) : std::string_view{};
@@ -45,11 +57,13 @@ get(const sy_catalog_reader* reader,
     sy_catalog_visit visit,
     void* context) {
   return at_boundary([&] {
-    const auto named = table_named(view(table));
-    std::string record;
-    if (!named || !find(state_of(reader), *named, text(key), record)) return SY_NOT_FOUND;
-    show(Key{*named, text(key)}.bytes(), record, visit, context);
-    return SY_OK;
+    const bool found = look_at(reader, view(table), [&](const Reader& state, Table named) {
+      std::string record;
+      if (!find(state, named, text(key), record)) return false;
+      show(Key{named, text(key)}.bytes(), record, visit, context);
+      return true;
+    });
+    return found ? SY_OK : SY_NOT_FOUND;
   });
 }
 
@@ -60,13 +74,13 @@ sy_status scan(
     sy_catalog_visit visit,
     void* context) {
   return at_boundary([&] {
-    const auto named = table_named(view(table));
-    if (!named) return SY_NOT_FOUND;
-    state_of(reader).scan(
-        Key{*named, text(prefix)}, [&](std::string_view key, std::string_view record) {
-          return show(key, record, visit, context);
-        });
-    return SY_OK;
+    const bool found = look_at(reader, view(table), [&](const Reader& state, Table named) {
+      state.scan(Key{named, text(prefix)}, [&](std::string_view key, std::string_view record) {
+        return show(key, record, visit, context);
+      });
+      return true;
+    });
+    return found ? SY_OK : SY_NOT_FOUND;
   });
 }
 
