@@ -62,6 +62,7 @@ Task<> Exporter::offer_services(peerstream::Exchange& exchange) {
     every_name_.clear(); // services change unseen from now on
   }
   for (const auto& name : names) {
+    if (exchange.end()) co_return; // or each stream that opens and ends would read all of them
     auto& known = known_[name];
     const auto index = records.index_of("service." + name);
     // An instance that takes another name leaves the index of the old one as it is.

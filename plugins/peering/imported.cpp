@@ -2,13 +2,24 @@
 #include <plugins/peering/records.hpp>
 #include <proto/consul/message.hpp>
 
+#include <algorithm>
+#include <array>
 #include <map>
+#include <set>
 #include <utility>
 
 namespace switchyard::peering {
 namespace {
 
 using consul::CheckServiceNode;
+
+// Consul's metadata of a node and of a service are 40 KiB each at most, and it tells one check.
+constexpr std::size_t kInstanceMax = 128 * 1024;
+constexpr int kChecksMax = 8;
+
+// The catalog keeps an index for each, for good. Source: Consul 1.16.
+constexpr std::array<std::string_view, 6> kServiceKinds{
+    "", "connect-proxy", "mesh-gateway", "terminating-gateway", "ingress-gateway", "api-gateway"};
 
 /// Node and id of an instance, as the catalog compares them.
 using Place = std::pair<std::string, std::string>;
@@ -42,6 +53,13 @@ bool has_check(const CheckServiceNode& instance, const std::string& id) {
   return false;
 }
 
+/// For each change of a node, or of a check of its own, the catalog goes through all its services.
+void leave_node_alone(consul::RegisterRequest& request) {
+  request.skip_node_update = true;
+  if (request.checks)
+    std::erase_if(*request.checks, [](const auto& check) { return check.service_id.empty(); });
+}
+
 } // namespace
 
 std::string problem_of(
@@ -52,8 +70,15 @@ std::string problem_of(
     if (each.service().id().empty()) return "an instance has no id";
     if (fold(each.service().service()) != fold(name))
       return "an instance is one of another service";
-    for (const auto& check : each.checks())
+    if (std::ranges::find(kServiceKinds, each.service().kind()) == kServiceKinds.end())
+      return "an instance is of an unknown kind";
+    if (each.checks_size() > kChecksMax) return "an instance has more than 8 checks";
+    if (each.ByteSizeLong() > kInstanceMax) return "an instance has more than 128 KiB";
+    for (const auto& check : each.checks()) {
       if (check.checkid().empty()) return "a check has no id";
+      if (!check.serviceid().empty() && fold(check.serviceid()) != fold(each.service().id()))
+        return "a check is one of another instance";
+    }
   }
   return {};
 }
@@ -67,6 +92,7 @@ Difference difference(
     gone.emplace(place_of(each), &each);
 
   Difference difference;
+  std::set<std::string> written; // nodes
   const auto deregister = [&](const CheckServiceNode& instance) -> consul::DeregisterRequest& {
     auto& request = difference.deregistrations.emplace_back();
     request.node = instance.node->node;
@@ -82,6 +108,7 @@ Difference difference(
       for (const auto& check : *found.mapped()->checks)
         if (!has_check(instance, check.check_id)) deregister(instance).check_id = check.check_id;
     }
+    if (!written.insert(fold(request.node)).second) leave_node_alone(request);
     difference.registrations.push_back(std::move(request));
   }
   for (const auto& [_, instance] : gone)

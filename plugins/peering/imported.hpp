@@ -22,6 +22,7 @@ struct Difference {
     const hashicorp::consul::internal::peerstream::ExportedService& message, std::string_view name);
 
 /// `peer` is the name of the peering here; `before` what the catalog has of the service from there.
+/// A node and its own checks are as the first registration on it says.
 [[nodiscard]] Difference difference(
     std::string_view peer,
     const std::vector<consul::CheckServiceNode>& before,

@@ -1,3 +1,4 @@
+#include <plugins/peering/decoded.hpp>
 #include <plugins/peering/exported.hpp>
 #include <plugins/peering/importer.hpp>
 #include <proto/consul/catalog.hpp>
@@ -16,11 +17,11 @@ namespace {
 using hashicorp::consul::internal::peerstream::ExportedService;
 using hashicorp::consul::internal::peerstream::ExportedServiceList;
 
-/// Whether the message is one, into which it is read.
-template <class Message>
-bool parse(const std::string& content, Message& message) {
-  return message.ParseFromString(content);
-}
+// Of roots, and of addresses: they are in records that are read often, and written whole.
+constexpr std::size_t kRecordMax = 64 * 1024;
+
+// Instances whose nodes would be read so often are written anew, and not compared.
+constexpr std::size_t kRepeatedMax = 32U << 20;
 
 template <class Request>
 Request request_at(const std::string& peer) {
@@ -48,30 +49,49 @@ bool has_others(
          });
 }
 
+/// Instances of which nothing is known but where they are.
+std::vector<consul::CheckServiceNode> bare_instances(const Records::Places& places) {
+  std::vector<consul::CheckServiceNode> instances;
+  for (const auto& [node, ids] : places.ids) {
+    for (const auto& id : ids) {
+      auto& instance = instances.emplace_back();
+      instance.node.emplace().node = node;
+      instance.service.emplace().id = id;
+    }
+  }
+  return instances;
+}
+
+bool same(messages::PeeringTrustBundle kept, const messages::PeeringTrustBundle& told) {
+  kept.set_createindex(told.createindex());
+  kept.set_modifyindex(told.modifyindex());
+  return kept.SerializeAsString() == told.SerializeAsString();
+}
+
+} // namespace
+
 /// Deregisters them, and with the last service of a node the node, in one: nobody would look for
 /// one that was left.
-Task<Outcome>
-deregister(Server& server, std::string peer, std::vector<consul::DeregisterRequest> gone) {
+Task<Outcome> Importer::deregister(std::vector<consul::DeregisterRequest> gone) {
   std::map<std::string, std::vector<consul::DeregisterRequest>> by_node;
   for (auto& request : gone)
     by_node[request.node].push_back(std::move(request));
   gone.clear();
   for (auto& [name, requests] : by_node) {
-    auto request = request_at<consul::NodeSpecificRequest>(peer);
+    if (unwanted_()) co_return Outcome{SY_CANCELLED, "the stream has ended"};
+    auto request = request_at<consul::NodeSpecificRequest>(peer_);
     request.node = name;
     const auto [read, reply] =
-        co_await server.call<consul::IndexedNodeServices>("Catalog.NodeServices", request);
+        co_await server_.call<consul::IndexedNodeServices>("Catalog.NodeServices", request);
     if (!read) co_return read;
     if (reply.node_services && !has_others(*reply.node_services, requests)) {
-      gone.push_back(node_at(peer, name));
+      gone.push_back(node_at(peer_, name));
     } else {
       std::ranges::move(requests, std::back_inserter(gone));
     }
   }
-  co_return co_await server.propose(CommandType::Deregister, gone);
+  co_return co_await server_.propose(CommandType::Deregister, gone, unwanted_);
 }
-
-} // namespace
 
 Task<Outcome> Importer::apply(peerstream::Exchange::Arrival arrival) {
   const auto outcome = co_await put(std::move(arrival));
@@ -91,28 +111,35 @@ Task<Outcome> Importer::put(peerstream::Exchange::Arrival arrival) {
 }
 
 Task<Outcome> Importer::apply_service(std::string name, std::string content) {
-  ExportedService message;
-  if (!parse(content, message)) co_return Outcome{SY_INVALID, "it does not decode"};
-  if (const auto problem = problem_of(message, name); !problem.empty())
+  const Decoded<ExportedService> message{content};
+  if (!message.outcome()) co_return message.outcome();
+  if (const auto problem = problem_of(*message, name); !problem.empty())
     co_return Outcome{SY_INVALID, problem};
-  auto request = request_at<consul::ServiceSpecificRequest>(peer_);
-  request.service_name = name;
-  const auto [read, reply] =
-      co_await server_.call<consul::IndexedCheckServiceNodes>("Health.ServiceNodes", request);
-  if (!read) co_return read;
-  auto changes =
-      difference(peer_, reply.nodes.value_or(std::vector<consul::CheckServiceNode>{}), message);
-  const auto outcome = co_await server_.propose(CommandType::Register, changes.registrations);
+  const auto places = server_.records().imported_places(peer_, name);
+  std::vector<consul::CheckServiceNode> before;
+  if (message->nodes().empty() || places.repeated > kRepeatedMax) {
+    before = bare_instances(places);
+  } else {
+    auto request = request_at<consul::ServiceSpecificRequest>(peer_);
+    request.service_name = name;
+    auto [read, reply] =
+        co_await server_.call<consul::IndexedCheckServiceNodes>("Health.ServiceNodes", request);
+    if (!read) co_return read;
+    if (reply.nodes) before = *std::move(reply.nodes);
+  }
+  auto changes = difference(peer_, before, *message);
+  const auto outcome =
+      co_await server_.propose(CommandType::Register, changes.registrations, unwanted_);
   if (!outcome) co_return outcome;
-  co_return co_await deregister(server_, peer_, std::move(changes.deregistrations));
+  co_return co_await deregister(std::move(changes.deregistrations));
 }
 
 /// Services that are shared no more go.
 Task<Outcome> Importer::apply_names(std::string content) {
-  ExportedServiceList message;
-  if (!parse(content, message)) co_return Outcome{SY_INVALID, "it does not decode"};
+  const Decoded<ExportedServiceList> message{content};
+  if (!message.outcome()) co_return message.outcome();
   std::set<std::string> names;
-  for (const auto& name : message.services()) {
+  for (const auto& name : message->services()) {
     names.insert(fold(name));
     names.insert(fold(name) + std::string{kSidecarSuffix});
   }
@@ -131,49 +158,59 @@ Task<Outcome> Importer::apply_names(std::string content) {
 Task<Outcome> Importer::apply_bundle(std::string content) {
   messages::PeeringTrustBundleWriteRequest request;
   auto& bundle = *request.mutable_peeringtrustbundle();
-  if (!parse(content, bundle)) co_return Outcome{SY_INVALID, "it does not decode"};
+  if (content.size() > kRecordMax) co_return Outcome{SY_INVALID, "it has more than 64 KiB"};
+  if (!bundle.ParseFromString(content)) co_return Outcome{SY_INVALID, "it does not decode"};
   for (const auto& root : bundle.rootpems())
     if (!peerstream::is_certificate(root))
       co_return Outcome{SY_INVALID, "one of its roots is no certificate"};
   bundle.set_peername(peer_);
   bundle.clear_partition();
-  if (const auto outcome = co_await server_.propose(CommandType::TrustBundleWrite, request);
-      !outcome)
-    co_return outcome;
+  if (const auto kept = server_.records().bundle(peer_); !kept || !same(*kept, bundle)) {
+    const auto outcome = co_await server_.propose(CommandType::TrustBundleWrite, request);
+    if (!outcome) co_return outcome;
+  }
   // What the other side's certificate is verified with, so that its roots can be others some day.
-  messages::PeeringWriteRequest write;
-  auto peering = server_.records().peering(id_);
-  if (!peering || !dials(*peering) || peering->peercapems().empty() || bundle.rootpems().empty())
-    co_return Outcome{};
-  *write.mutable_peering() = *std::move(peering);
-  auto& roots = *write.mutable_peering()->mutable_peercapems();
-  roots = bundle.rootpems();
-  for (auto& root : roots)
-    if (!root.ends_with('\n')) root.push_back('\n');
-  co_return co_await server_.propose(CommandType::PeeringWrite, write);
+  const std::function change = [&bundle](messages::Peering& peering) {
+    if (!dials(peering) || peering.peercapems().empty() || bundle.rootpems().empty()) return;
+    auto& roots = *peering.mutable_peercapems() = bundle.rootpems();
+    for (auto& root : roots)
+      if (!root.ends_with('\n')) root.push_back('\n');
+  };
+  co_return co_await amend(change);
 }
 
 Task<Outcome> Importer::apply_addresses(std::string content) {
   messages::PeeringServerAddresses message;
-  if (!parse(content, message)) co_return Outcome{SY_INVALID, "it does not decode"};
+  if (content.size() > kRecordMax) co_return Outcome{SY_INVALID, "it has more than 64 KiB"};
+  if (!message.ParseFromString(content)) co_return Outcome{SY_INVALID, "it does not decode"};
   if (!std::ranges::all_of(message.addresses(), &peerstream::is_address))
     co_return Outcome{SY_INVALID, "one of them is no address"};
-  auto peering = server_.records().peering(id_);
-  if (!peering) co_return Outcome{SY_INVALID, "there is no such peering"};
+  const std::function change = [&message](messages::Peering& peering) {
+    *peering.mutable_peerserveraddresses() = message.addresses();
+  };
+  co_return co_await amend(change);
+}
+
+/// Writes the record of the peering, if `change` makes its roots or addresses others.
+Task<Outcome> Importer::amend(std::function<void(messages::Peering&)> change) {
+  const auto turn = co_await server_.rewrite();
+  const auto before = server_.records().peering(id_);
+  if (!before) co_return Outcome{SY_INVALID, "there is no such peering"};
+  if (before->peerid() != remote_id_)
+    co_return Outcome{SY_INVALID, "the peering is one with another cluster now"};
   messages::PeeringWriteRequest write;
-  *write.mutable_peering() = *std::move(peering);
-  *write.mutable_peering()->mutable_peerserveraddresses() = message.addresses();
+  auto& peering = *write.mutable_peering() = *before;
+  change(peering);
+  if (std::ranges::equal(peering.peercapems(), before->peercapems()) &&
+      std::ranges::equal(peering.peerserveraddresses(), before->peerserveraddresses()))
+    co_return Outcome{};
   co_return co_await server_.propose(CommandType::PeeringWrite, write);
 }
 
 Task<Outcome> remove_imported(Server& server, std::string peer) {
-  const auto request = request_at<consul::DCSpecificRequest>(peer);
-  const auto [read, reply] =
-      co_await server.call<consul::IndexedNodes>("Catalog.ListNodes", request);
-  if (!read) co_return read;
   std::vector<consul::DeregisterRequest> gone;
-  for (const auto& node : reply.nodes.value_or(std::vector<consul::Node>{}))
-    gone.push_back(node_at(peer, node.node));
+  for (const auto& name : server.records().imported_nodes(peer))
+    gone.push_back(node_at(peer, name));
   if (const auto outcome = co_await server.propose(CommandType::Deregister, gone); !outcome)
     co_return outcome;
   if (!server.records().bundle(peer)) co_return Outcome{};

@@ -5,6 +5,7 @@
 #include <proto/peerstream/exchange.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,9 +15,13 @@ namespace switchyard::peering {
 /// Puts into the catalog what one peer sends. Its thread is the server's.
 class Importer {
 public:
-  /// `id` is that of the peering, `peer` its name here. `server` outlives this.
-  Importer(Server& server, std::string id, std::string peer)
-      : server_{server}, id_{std::move(id)}, peer_{std::move(peer)} {}
+  /// `server` outlives this. `unwanted` is true once the stream has ended.
+  Importer(Server& server, const messages::Peering& peering, Server::Unwanted unwanted)
+      : server_{server},
+        id_{peering.id()},
+        remote_id_{peering.peerid()},
+        peer_{peering.name()},
+        unwanted_{std::move(unwanted)} {}
 
   /// Puts a resource into the catalog. SY_INVALID: it is none that could be.
   [[nodiscard]] Task<Outcome> apply(peerstream::Exchange::Arrival arrival);
@@ -31,10 +36,14 @@ private:
   Task<Outcome> apply_names(std::string content);
   Task<Outcome> apply_bundle(std::string content);
   Task<Outcome> apply_addresses(std::string content);
+  Task<Outcome> deregister(std::vector<consul::DeregisterRequest> gone);
+  Task<Outcome> amend(std::function<void(messages::Peering&)> change);
 
   Server& server_;
   const std::string id_;
-  const std::string peer_;
+  const std::string remote_id_; ///< of the peering at the other side, if that is dialled
+  const std::string peer_;      ///< its name here
+  const Server::Unwanted unwanted_;
   std::uint64_t applied_ = 0; ///< Records::imports_of when the last resource was in the catalog
 };
 

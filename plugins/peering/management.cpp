@@ -157,6 +157,7 @@ Management::establish(messages::EstablishRequest request) const {
 
   const auto secret = co_await exchange(peering, *token);
   if (!secret) co_return secret.status();
+  const auto turn = co_await server_.rewrite();
   auto latest = server_.records().peering(peering.id()); // its stream may have brought something
   if (!latest)
     co_return GrpcStatus{

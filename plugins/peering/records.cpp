@@ -1,4 +1,5 @@
 #include <plugins/peering/records.hpp>
+#include <proto/consul/catalog.hpp>
 
 #include <algorithm>
 #include <span>
@@ -18,6 +19,53 @@ Message decode(std::span<const std::byte> record) {
     throw Failure{SY_INVALID, "a record of the catalog is no " + message.GetTypeName()};
   }
   return message;
+}
+
+/// What the keys begin with whose first part is `name`.
+std::string below(std::string_view name) {
+  std::string prefix;
+  for (const char c : fold(name)) {
+    if (c == '\0' || c == '\1') prefix.push_back('\1');
+    prefix.push_back(c == '\1' ? '\2' : c == '\0' ? '\1' : c);
+  }
+  return prefix + '\0';
+}
+
+/// The name of a table, or of an index, of what was imported from `peer`.
+std::string of_peer(std::string_view peer, std::string_view name) {
+  return "peer." + fold(peer) + ":" + std::string{name};
+}
+
+/// `visit(key, record)`.
+template <class Visit>
+void scan(
+    const CatalogReader& reader, const std::string& table, std::string_view prefix, Visit visit) {
+  const auto each = [&](std::string_view key, std::span<const std::byte> record, std::uint64_t) {
+    visit(key, record);
+  };
+  if (!reader.scan(table, prefix, each))
+    throw Failure{SY_UNSUPPORTED, "the catalog has no table " + table};
+}
+
+/// Bytes of an imported node and of its own checks.
+std::size_t
+size_of_node(const CatalogReader& reader, std::string_view peer, const std::string& node) {
+  std::size_t size = 0;
+  reader.get(
+      of_peer(peer, "nodes"),
+      node,
+      [&](std::string_view, std::span<const std::byte> record, std::uint64_t) {
+        size = record.size();
+      });
+  scan(
+      reader,
+      of_peer(peer, "checks"),
+      below(node),
+      [&](std::string_view, std::span<const std::byte> record) {
+        const auto check = consul::decode<consul::HealthCheck>(record);
+        if (check && check->service_id.empty()) size += record.size();
+      });
+  return size;
 }
 
 } // namespace
@@ -108,16 +156,40 @@ std::uint64_t Records::index_of(std::string_view name) const {
 }
 
 std::uint64_t Records::imports_of(std::string_view peer) const {
-  const auto prefix = "peer." + fold(peer) + ":";
-  return index_of(prefix + "nodes") + index_of(prefix + "services") + index_of(prefix + "checks");
+  return index_of(of_peer(peer, "nodes")) + index_of(of_peer(peer, "services")) +
+         index_of(of_peer(peer, "checks"));
+}
+
+std::vector<std::string> Records::imported_nodes(std::string_view peer) const {
+  std::vector<std::string> names;
+  read([&](const CatalogReader& reader) {
+    scan(reader, of_peer(peer, "nodes"), "", [&](std::string_view key, std::span<const std::byte>) {
+      names.emplace_back(key);
+    });
+  });
+  return names;
+}
+
+Records::Places Records::imported_places(std::string_view peer, std::string_view service) const {
+  Places places;
+  read([&](const CatalogReader& reader) {
+    const auto prefix = below(service);
+    const auto note = [&](std::string_view key, std::span<const std::byte> node) {
+      const auto id = key.substr(key.find('\0', prefix.size()) + 1);
+      places.ids[{reinterpret_cast<const char*>(node.data()), node.size()}].emplace_back(id);
+    };
+    scan(reader, of_peer(peer, "service-names"), prefix, note);
+    for (const auto& [node, ids] : places.ids)
+      if (ids.size() > 1) places.repeated += (ids.size() - 1) * size_of_node(reader, peer, node);
+  });
+  return places;
 }
 
 std::size_t Records::instances_of(std::string_view service) const {
   std::size_t count = 0;
   read([&](const CatalogReader& reader) {
-    const auto prefix = fold(service) + '\0';
-    reader.scan(
-        "service-names", prefix, [&](std::string_view, std::span<const std::byte>, std::uint64_t) {
+    scan(
+        reader, "service-names", below(service), [&](std::string_view, std::span<const std::byte>) {
           ++count;
         });
   });

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -46,6 +47,17 @@ public:
   /// Grows with every change of what was imported from `peer`; less than before only when a backup
   /// of the catalog has been restored.
   [[nodiscard]] std::uint64_t imports_of(std::string_view peer) const;
+
+  /// Names of the nodes that were imported from `peer`, in lower case.
+  [[nodiscard]] std::vector<std::string> imported_nodes(std::string_view peer) const;
+
+  /// Where the imported instances of a service are.
+  struct Places {
+    std::map<std::string, std::vector<std::string>> ids; ///< by node; both in lower case
+    std::size_t repeated = 0; ///< bytes by which a list of them grows, as each has its node anew
+  };
+
+  [[nodiscard]] Places imported_places(std::string_view peer, std::string_view service) const;
 
   /// How many instances a service has.
   [[nodiscard]] std::size_t instances_of(std::string_view service) const;

@@ -85,10 +85,11 @@ Task<> Server::pause(std::chrono::nanoseconds time) {
 Task<Outcome> Server::propose(CommandType command, const google::protobuf::MessageLite& body) {
   std::vector<std::byte> bytes(body.ByteSizeLong());
   body.SerializeToArray(bytes.data(), static_cast<int>(bytes.size()));
-  return propose_all(command, {std::move(bytes)});
+  return propose_all(command, {std::move(bytes)}, {});
 }
 
-Task<Outcome> Server::propose_all(CommandType command, std::vector<std::vector<std::byte>> bodies) {
+Task<Outcome> Server::propose_all(
+    CommandType command, std::vector<std::vector<std::byte>> bodies, Unwanted unwanted) {
   struct Flight {
     std::size_t up = 0;
     Outcome outcome;
@@ -107,6 +108,8 @@ Task<Outcome> Server::propose_all(CommandType command, std::vector<std::vector<s
     const bool begun = next != bodies.begin();
     if (begun && next != bodies.end() && leaves_ && flight->outcome)
       flight->outcome = {SY_AGAIN, "this version of the plugin goes"};
+    if (next != bodies.end() && flight->outcome && unwanted && unwanted())
+      flight->outcome = {SY_CANCELLED, "the stream has ended"};
     if (next != bodies.end() && flight->outcome && flight->up < kTogether) {
       ++flight->up;
       const auto type = static_cast<std::uint8_t>(command);

@@ -13,6 +13,7 @@
 #include <plugins/peering/config.hpp>
 #include <plugins/peering/outcome.hpp>
 #include <plugins/peering/records.hpp>
+#include <plugins/peering/turns.hpp>
 #include <proto/consul/command.hpp>
 #include <proto/consul/structure.hpp>
 
@@ -22,6 +23,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -74,18 +76,25 @@ public:
   /// Goes on after that time.
   [[nodiscard]] Task<> pause(std::chrono::nanoseconds time);
 
+  /// Held from reading the record of a peering that is dialled until it is written again, whole:
+  /// where it is dialled must never be older than the secret that is shown there.
+  [[nodiscard]] Task<Turns::Turn> rewrite() { return rewrites_.take(); }
+
   /// Has the catalog apply a command.
   [[nodiscard]] Task<Outcome>
   propose(CommandType command, const google::protobuf::MessageLite& body);
 
   /// Has it apply several, each a structure, in any order. After one that fails no more are begun,
-  /// nor when this plugin leaves.
+  /// nor when this plugin leaves, or `unwanted` says so.
+  using Unwanted = std::function<bool()>;
+
   template <consul::Structured Body>
-  [[nodiscard]] Task<Outcome> propose(CommandType command, const std::vector<Body>& bodies) {
+  [[nodiscard]] Task<Outcome>
+  propose(CommandType command, const std::vector<Body>& bodies, Unwanted unwanted = {}) {
     std::vector<std::vector<std::byte>> written;
     for (const auto& body : bodies)
       consul::encode(body, written.emplace_back());
-    return propose_all(command, std::move(written));
+    return propose_all(command, std::move(written), std::move(unwanted));
   }
 
   /// Calls a method of net/rpc in this process.
@@ -99,14 +108,16 @@ public:
 private:
   using Answer = std::pair<Outcome, std::vector<std::byte>>;
 
-  Task<Outcome> propose_all(CommandType command, std::vector<std::vector<std::byte>> bodies);
+  Task<Outcome>
+  propose_all(CommandType command, std::vector<std::vector<std::byte>> bodies, Unwanted unwanted);
   Task<Answer> call_bytes(std::string method, std::vector<std::byte> body);
 
   template <class Reply>
   static Task<std::pair<Outcome, Reply>> decoded(Task<Answer> call) {
     auto [outcome, body] = co_await std::move(call);
     if (!outcome) co_return std::pair{std::move(outcome), Reply{}};
-    auto reply = consul::decode<Reply>(body);
+    constexpr std::uint32_t kReplyMax = 1U << 30; // it has come already, and from this process
+    auto reply = consul::decode<Reply>(body, {.bytes_max = kReplyMax, .list_bytes = kReplyMax});
     if (!reply) co_return std::pair{Outcome{SY_INVALID, reply.error().message()}, Reply{}};
     co_return std::pair{Outcome{}, *std::move(reply)};
   }
@@ -118,6 +129,7 @@ private:
   const InterfaceHandle<sy_netrpc_endpoints> endpoints_;
   const InterfaceHandle<sy_grpc_client> grpc_;
   const Records records_{catalog_};
+  Turns rewrites_;
   Workers worker_;
   Background background_{host_};
   std::atomic<bool> leads_ = false;

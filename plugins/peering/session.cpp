@@ -23,7 +23,7 @@ Session::Session(Server& server, const messages::Peering& peering)
     : server_{server},
       peer_{peering.name()},
       exchange_{peering.peerid(), now()},
-      importer_{server, peering.id(), peering.name()},
+      importer_{server, peering, [this] { return is_cut(); }},
       exporter_{server, peering.name()} {}
 
 void Session::terminate() {
@@ -68,7 +68,7 @@ void Session::lose_patience() {
   server_.worker().at(patience_, [self = shared_from_this()] { self->lose_patience(); });
 }
 
-Task<> Session::take(peerstream::Message message) {
+Task<> Session::take(const peerstream::Message& message) {
   patience_ = Clock::now() + kPatience;
   note(*status_.mutable_lastreceive());
   if (message.has_heartbeat()) note(*status_.mutable_lastheartbeat());
@@ -85,11 +85,8 @@ Task<> Session::take(peerstream::Message message) {
           "what a peer tells cannot be applied peer=" + peer_ + " what=" + arrival->key.id() +
               " why=" + outcome.error);
     }
-    if (arrival->key.kind == peerstream::Kind::ServiceList && outcome) {
-      hashicorp::consul::internal::peerstream::ExportedServiceList names;
-      if (names.ParseFromString(arrival->content))
-        *status_.mutable_importedservices() = names.services();
-    }
+    if (arrival->key.kind == peerstream::Kind::ServiceList && outcome)
+      note_imported(arrival->content);
   }
   if (const auto why = exchange_.refused(); !why.empty())
     server_.host().log(
@@ -101,8 +98,9 @@ Task<> Session::take(peerstream::Message message) {
 Task<Outcome> Session::apply(peerstream::Exchange::Arrival arrival) {
   Outcome outcome;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    if (attempt > 0 && is_cut()) break;
     if (attempt > 0) co_await server_.pause(kAgain * (1 << (attempt - 1)));
-    if (attempt > 0 && (exchange_.end() || !server_.leads())) break;
+    if (attempt > 0 && (is_cut() || !server_.leads())) break;
     try {
       outcome = co_await importer_.apply(arrival);
     } catch (const Failure& failure) {
@@ -143,6 +141,17 @@ Task<> Session::wait_until(Clock::time_point due) {
       server_.worker().at(due, [self = shared_from_this()] { self->spoken_.give(); });
   co_await spoken_;
   server_.worker().cancel(alarm);
+}
+
+void Session::note_imported(const std::string& names) {
+  constexpr std::size_t kBytesMax = 256 * 1024;
+  const Decoded<hashicorp::consul::internal::peerstream::ExportedServiceList> list{names};
+  status_.clear_importedservices();
+  std::size_t bytes = 0;
+  for (const auto& name : list->services()) {
+    if ((bytes += name.size() + 2) > kBytesMax) return;
+    status_.add_importedservices(name);
+  }
 }
 
 void Session::note(google::protobuf::Timestamp& time) {

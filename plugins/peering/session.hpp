@@ -4,6 +4,7 @@
 #include <switchyard/grpc/client.hpp>
 #include <switchyard/signal.hpp>
 
+#include <plugins/peering/decoded.hpp>
 #include <plugins/peering/exporter.hpp>
 #include <plugins/peering/importer.hpp>
 #include <plugins/peering/server.hpp>
@@ -16,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace switchyard::peering {
 
@@ -32,6 +34,7 @@ public:
   [[nodiscard]] Task<peerstream::Exchange::End>
   talk(Wire& wire, std::optional<peerstream::Message> opening = {}) {
     if constexpr (requires { wire.cancel(); }) hang_up_ = [&wire] { wire.cancel(); };
+    if constexpr (requires { wire.cancelled(); }) cancelled_ = [&wire] { return wire.cancelled(); };
     server_.background().start(listen(shared_from_this(), wire));
     server_.background().start(follow(shared_from_this()));
     speaks_ = true;
@@ -48,6 +51,7 @@ public:
     while (applies_)
       co_await spoken_;
     hang_up_ = {};
+    cancelled_ = {};
     co_return end;
   }
 
@@ -66,6 +70,9 @@ public:
   /// True once the other side has taken nothing for so long that the talk may never end: nothing
   /// more is imported by it.
   [[nodiscard]] bool given_up() const noexcept { return given_up_ && !applies_; }
+
+  /// True once all has been said, and nothing more is imported; the other side may talk on.
+  [[nodiscard]] bool finished() const noexcept { return exchange_.end() && !speaks_ && !applies_; }
 
   /// How long the other side may say nothing before it takes our last word: more than between two
   /// heartbeats.
@@ -108,10 +115,12 @@ private:
   template <class Wire>
   static Task<> listen(std::shared_ptr<Session> self, Wire& wire) {
     while (!self->over_) {
-      auto message = co_await wire.template receive<peerstream::Message>();
+      auto bytes = co_await wire.template receive<std::string>();
       co_await self->server_.worker().turn();
-      if (!message) break; // nor may the wire be touched: it may have gone
-      co_await self->take(std::move(*message));
+      if (!bytes) break; // nor may the wire be touched: it may have gone
+      const Decoded<peerstream::Message> message{std::exchange(*bytes, {})};
+      if (!message.outcome()) break;
+      co_await self->take(*message);
     }
     self->silent_ = true;
     self->exchange_.fail(peerstream::kUnknown, kLost);
@@ -121,8 +130,11 @@ private:
   /// Offers what has changed, whenever something has.
   static Task<> follow(std::shared_ptr<Session> self);
 
-  Task<> take(peerstream::Message message);
+  Task<> take(const peerstream::Message& message);
   Task<Outcome> apply(peerstream::Exchange::Arrival arrival);
+
+  /// Whether nobody would hear any more what has become of a resource.
+  [[nodiscard]] bool is_cut() const { return exchange_.end() || (cancelled_ && cancelled_()); }
 
   /// Ends the talk then, whatever has gone out.
   Workers::Alarm give_up_after(std::chrono::nanoseconds time);
@@ -145,6 +157,9 @@ private:
 
   [[nodiscard]] static peerstream::Exchange::Time now() { return Clock::now().time_since_epoch(); }
 
+  /// Says in the status which services the other side shares: as many as a list of peerings bears.
+  void note_imported(const std::string& names);
+
   /// Says in `time` that it is now.
   static void note(google::protobuf::Timestamp& time);
 
@@ -159,7 +174,8 @@ private:
   Signal spoken_;                 ///< for whoever speaks: there may be something to say
   Signal changed_;                ///< for whoever follows the catalog
   std::function<void()> hang_up_; ///< at the side that dials; the other's end waits for its client
-  Clock::time_point patience_;    ///< ends then, unless the other side says something
+  std::function<bool()> cancelled_; ///< at the side that is dialled
+  Clock::time_point patience_;      ///< ends then, unless the other side says something
   bool speaks_ = false;
   bool terminates_ = false;
   bool over_ = false;

@@ -54,7 +54,7 @@ void Upkeep::look_at(const messages::Peering& peering) {
   const auto session = sessions_.find(id);
   const auto secret = secret_of(peering);
   if (active) clean_.erase(id);
-  if (session && !active) {
+  if (session && !active && !session->finished()) {
     session->terminate();
     // One that cannot say it has been given up by then.
     server_.worker().cancel(again_);

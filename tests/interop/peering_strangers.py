@@ -211,6 +211,28 @@ class Accepted(Peered):
         self.assertEqual(stranger.answer_to("0000000f", **web | {"Resource": resource(SERVICES)}), 0)
         self.assertEqual(self.here.imported("there"), {})
 
+    def test_what_cannot_be_read_in_one_answer_can_be_changed_and_removed(self):
+        stranger = self.open()
+
+        def tell(name, instances):
+            told = {"ResourceURL": SERVICES, "ResourceID": name, "operation": UPSERT, "Resource": resource(SERVICES, Nodes=instances)}
+            self.assertEqual(stranger.answer_to("00000001", **told), 0)
+
+        small = [instance("web") | {"Service": {"ID": f"web{number}", "Service": "web"}} for number in range(700)]
+        tell("web", small)
+        tell("db", [instance("db") | {"Node": {"Node": "far1", "Meta": {"large": "x" * 100_000}}}])
+        tell("web", small[:2])
+        self.assertEqual(self.here.imported("there"), {"web0": [], "web1": []})
+        tell("web", [])
+        self.assertEqual((self.here.imported("there"), self.here.imported("there", "db")), ({}, {"db1": []}))
+
+    def test_what_came_goes_though_a_deleted_peer_talks_on(self):
+        stranger = self.open()
+        told = {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=[instance("web")])}
+        self.assertEqual(stranger.answer_to("00000001", **told), 0)
+        self.here.ask("PeeringDelete", Name="there")
+        until(lambda: stranger.say(heartbeat={}) and self.here.imported("there") == {}, "it is gone", 60)
+
     def test_nonsense_ends_a_stream(self):
         for request in (
             {"ResourceURL": "nomad.Job"}, {"ResourceURL": SERVICES, "ResponseNonce": "00000001"}, {"ResourceURL": SERVICES, "Error": {"code": 1}},
@@ -393,6 +415,29 @@ class Dials(Peered):
         self.stranger = Stranger(self, "accept")
         self.token |= {"ServerAddresses": [self.stranger.hears("address")], "EstablishmentSecret": "other"}
         self.assertEqual(self.establish()["StreamSecretID"], "stream-other")
+
+    def test_the_cluster_before_does_not_get_the_secret_of_the_next(self):
+        self.establish()
+        before, self.stranger = self.stranger, Stranger(self, "accept")
+        for number in range(4000):
+            addresses = resource(ADDRESSES, Addresses=[self.address] * (1 + number % 2))
+            before.say(response={"Nonce": "00000001", "ResourceURL": ADDRESSES, "operation": UPSERT, "Resource": addresses})
+        address = self.stranger.hears("address")
+        self.token |= {"ServerAddresses": [address], "PeerID": str(uuid.uuid4()), "EstablishmentSecret": "other"}
+        self.assertEqual(self.establish()["StreamSecretID"], "stream-other")
+        self.assertEqual(list(self.here.ask("PeeringRead", Name="there").Peering.PeerServerAddresses), [address])
+
+    def test_what_is_told_again_is_not_written_again(self):
+        self.establish()
+        written = lambda: (
+            self.here.ask("PeeringRead", Name="there").Peering.ModifyIndex, self.here.ask("TrustBundleRead", Name="there").Bundle.ModifyIndex,
+        )  # fmt: skip
+        tell = lambda url, **fields: self.stranger.answer_to("00000001", ResourceURL=url, operation=UPSERT, Resource=resource(url, **fields))
+        self.assertEqual(tell(ROOTS, TrustDomain="far.consul"), 0)
+        before = written()
+        self.assertEqual((tell(ROOTS, TrustDomain="far.consul"), tell(ADDRESSES, Addresses=[self.address])), (0, 0))
+        self.assertEqual((tell(ROOTS, TrustDomain="x" * 70_000), tell(ADDRESSES, Addresses=[self.address] * 7000)), (INTERNAL, INTERNAL))
+        self.assertEqual(written(), before)
 
     def test_a_new_token_ends_the_stream_of_the_old_one(self):
         self.establish()

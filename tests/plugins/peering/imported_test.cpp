@@ -85,7 +85,21 @@ TEST(PeeringImported, IsNoOtherForTheCaseOfItsNames) {
   EXPECT_EQ(problem_of(now, "WEB"), "");
 }
 
-TEST(PeeringImported, IsRefusedWhereItHasNoName) {
+TEST(PeeringImported, ChangesANodeOnce) {
+  auto first = instance("n1", "web1", "passing");
+  auto second = instance("N1", "web2", "passing");
+  for (auto* each : {&first, &second})
+    each->checks->emplace_back().check_id = "of the node";
+  const auto written = difference("west", {}, message({first, second})).registrations;
+  ASSERT_EQ(written.size(), 2U);
+  EXPECT_FALSE(written[0].skip_node_update);
+  EXPECT_EQ(written[0].checks->size(), 2U);
+  EXPECT_TRUE(written[1].skip_node_update);
+  ASSERT_EQ(written[1].checks->size(), 1U);
+  EXPECT_EQ(written[1].checks->front().service_id, "web2");
+}
+
+TEST(PeeringImported, IsRefusedWhereNoConsulWouldTellIt) {
   const auto with = [](auto change) {
     auto made = message({instance("n1", "web1", "passing")});
     change(*made.mutable_nodes(0));
@@ -98,6 +112,22 @@ TEST(PeeringImported, IsRefusedWhereItHasNoName) {
   EXPECT_EQ(
       with([](auto& it) { it.mutable_service()->set_service("db"); }),
       "an instance is one of another service");
+  EXPECT_EQ(with([](auto& it) { it.mutable_service()->set_kind("connect-proxy"); }), "");
+  EXPECT_EQ(
+      with([](auto& it) { it.mutable_service()->set_kind("x"); }),
+      "an instance is of an unknown kind");
+  EXPECT_EQ(
+      with([](auto& it) { it.mutable_checks(0)->set_serviceid("db1"); }),
+      "a check is one of another instance");
+  EXPECT_EQ(
+      with([](auto& it) { it.mutable_service()->add_tags(std::string(128 * 1024, 'x')); }),
+      "an instance has more than 128 KiB");
+  EXPECT_EQ(
+      with([](auto& it) {
+        while (it.checks_size() < 9)
+          it.add_checks()->set_checkid("more");
+      }),
+      "an instance has more than 8 checks");
 }
 
 } // namespace
