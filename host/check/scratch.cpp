@@ -45,9 +45,11 @@ boost::system::result<int, std::string> in_scratch(const std::function<int()>& w
   std::signal(SIGCHLD, SIG_DFL); // ignored, it would leave nothing to wait for
   ::pthread_sigmask(SIG_BLOCK, &signals, &before);
   std::fflush(nullptr);
+  const pid_t parent = ::getpid();
   const pid_t child = ::fork();
   if (child == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (::getppid() != parent) ::_exit(EXIT_FAILURE);
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
     ::setenv("TMPDIR", directory.c_str(), 1);
     std::exit(work());

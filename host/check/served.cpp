@@ -121,6 +121,7 @@ boost::system::result<Served, std::string> Served::start(const ServedPlugin& wha
       {"with", std::move(with)},
       {"protocols", json::array(what.protocols.begin(), what.protocols.end())},
       {"drain_ms", what.drain_ms},
+      {"parent", ::getpid()},
       {"hands_back", what.hands_back},
       {"isolated", what.isolation == Isolation::Process}}));
   if (!request.open()) return failed("no request for the trial");

@@ -7,9 +7,11 @@
 
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <iostream>
 #include <iterator>
 #include <string>
+#include <unistd.h>
 
 namespace switchyard::host {
 
@@ -40,6 +42,7 @@ int serve_on_trial() {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   const std::string text{std::istreambuf_iterator<char>{std::cin}, {}};
   const auto request = json::parse(text);
+  if (request.at("parent") != ::getppid()) return EXIT_FAILURE; // it had died before prctl()
 
   Config config;
   config.file = "plugin check";
