@@ -73,7 +73,6 @@ std::string problem_of(
     if (std::ranges::find(kServiceKinds, each.service().kind()) == kServiceKinds.end())
       return "an instance is of an unknown kind";
     if (each.checks_size() > kChecksMax) return "an instance has more than 8 checks";
-    if (each.ByteSizeLong() > kInstanceMax) return "an instance has more than 128 KiB";
     for (const auto& check : each.checks()) {
       if (check.checkid().empty()) return "a check has no id";
       if (!check.serviceid().empty() && fold(check.serviceid()) != fold(each.service().id()))
@@ -100,6 +99,10 @@ Difference difference(
     return request;
   };
   for (const auto& message : now.nodes()) {
+    if (message.ByteSizeLong() > kInstanceMax) {
+      ++difference.too_large;
+      continue;
+    }
     const auto instance = consul::instance_of(message);
     const auto found = gone.extract(place_of(instance));
     auto request = request_of(peer, instance);

@@ -5,6 +5,7 @@
 
 #include <consul/peerstream.pb.h>
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,7 @@ namespace switchyard::peering {
 struct Difference {
   std::vector<consul::RegisterRequest> registrations;
   std::vector<consul::DeregisterRequest> deregistrations;
+  std::size_t too_large = 0; ///< instances of more than 128 KiB: as if they had not come
 };
 
 /// Why instances that a peer has sent cannot be taken; empty if they can.

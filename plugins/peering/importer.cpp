@@ -131,7 +131,11 @@ Task<Outcome> Importer::apply_service(std::string name, std::string content) {
   const auto outcome =
       co_await server_.propose(CommandType::Register, changes.registrations, unwanted_);
   if (!outcome) co_return outcome;
-  co_return co_await deregister(std::move(changes.deregistrations));
+  const auto removed = co_await deregister(std::move(changes.deregistrations));
+  if (!removed || changes.too_large == 0) co_return removed;
+  co_return Outcome{
+      SY_INVALID,
+      "instances of more than 128 KiB are left out: " + std::to_string(changes.too_large)};
 }
 
 /// Services that are shared no more go.

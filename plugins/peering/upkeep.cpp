@@ -60,7 +60,8 @@ void Upkeep::look_at(const messages::Peering& peering) {
     server_.worker().cancel(again_);
     again_ = server_.worker().at(
         Workers::Clock::now() + Session::kPatience + kMoment, [this] { look_soon(); });
-  } else if (const auto dialled = dialled_.find(id); dialled != dialled_.end()) {
+  } else if (const auto dialled = dialled_.find(id);
+             dialled != dialled_.end() && (active || !session)) {
     const auto& [shown, pause] = dialled->second;
     if (shown == secret) return;
     if (session) session->leave(); // a new token may be one of another cluster

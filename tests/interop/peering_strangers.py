@@ -105,6 +105,13 @@ class Stranger:
                 return (heard["Error"] or {"code": 0})["code"]
 
 
+def goes_though_it_talks_on(test, stranger):
+    told = {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=[instance("web")])}
+    test.assertEqual(stranger.answer_to("00000001", **told), 0)
+    test.here.ask("PeeringDelete", Name="there")
+    until(lambda: stranger.say(heartbeat={}) and test.here.imported("there") == {}, "it is gone", 60)
+
+
 class Accepted(Peered):
     """The stranger dials."""
 
@@ -227,11 +234,7 @@ class Accepted(Peered):
         self.assertEqual((self.here.imported("there"), self.here.imported("there", "db")), ({}, {"db1": []}))
 
     def test_what_came_goes_though_a_deleted_peer_talks_on(self):
-        stranger = self.open()
-        told = {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=[instance("web")])}
-        self.assertEqual(stranger.answer_to("00000001", **told), 0)
-        self.here.ask("PeeringDelete", Name="there")
-        until(lambda: stranger.say(heartbeat={}) and self.here.imported("there") == {}, "it is gone", 60)
+        goes_though_it_talks_on(self, self.open())
 
     def test_nonsense_ends_a_stream(self):
         for request in (
@@ -426,6 +429,10 @@ class Dials(Peered):
         self.token |= {"ServerAddresses": [address], "PeerID": str(uuid.uuid4()), "EstablishmentSecret": "other"}
         self.assertEqual(self.establish()["StreamSecretID"], "stream-other")
         self.assertEqual(list(self.here.ask("PeeringRead", Name="there").Peering.PeerServerAddresses), [address])
+
+    def test_what_came_goes_though_a_deleted_peer_talks_on(self):
+        self.establish()
+        goes_though_it_talks_on(self, self.stranger)
 
     def test_what_is_told_again_is_not_written_again(self):
         self.establish()

@@ -85,6 +85,15 @@ TEST(PeeringImported, IsNoOtherForTheCaseOfItsNames) {
   EXPECT_EQ(problem_of(now, "WEB"), "");
 }
 
+TEST(PeeringImported, IsTakenWithoutAnInstanceThatIsTooLarge) {
+  auto large = instance("n1", "web1", "passing");
+  large.service->tags = std::vector{std::string(128 * 1024, 'x')};
+  const auto changes = difference("west", {}, message({large, instance("n2", "web2", "passing")}));
+  EXPECT_EQ(changes.too_large, 1U);
+  ASSERT_EQ(changes.registrations.size(), 1U);
+  EXPECT_EQ(changes.registrations.front().node, "n2");
+}
+
 TEST(PeeringImported, ChangesANodeOnce) {
   auto first = instance("n1", "web1", "passing");
   auto second = instance("N1", "web2", "passing");
@@ -119,9 +128,6 @@ TEST(PeeringImported, IsRefusedWhereNoConsulWouldTellIt) {
   EXPECT_EQ(
       with([](auto& it) { it.mutable_checks(0)->set_serviceid("db1"); }),
       "a check is one of another instance");
-  EXPECT_EQ(
-      with([](auto& it) { it.mutable_service()->add_tags(std::string(128 * 1024, 'x')); }),
-      "an instance has more than 128 KiB");
   EXPECT_EQ(
       with([](auto& it) {
         while (it.checks_size() < 9)
