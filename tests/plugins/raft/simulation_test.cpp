@@ -18,7 +18,7 @@ namespace {
 #ifdef __SANITIZE_ADDRESS__
 // What a seed decides is the same here, and takes several times as long.
 constexpr std::uint64_t kShares = 16;
-constexpr std::uint64_t kSeeds = 6;
+constexpr std::uint64_t kSeeds = 12; // fewer say too little of how much gets done
 constexpr std::uint64_t kSeedsSoaked = 200;
 #else
 constexpr std::uint64_t kShares = 128;
