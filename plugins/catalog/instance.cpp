@@ -7,8 +7,8 @@
 namespace switchyard::catalog {
 namespace {
 
-/// To open the state is to write: closed on a full disk it stays closed, and now it can be read.
-/// Throws Failure.
+/// Opening the state writes to the disk. On a full one it is better left open, where it can still
+/// be read. Throws Failure.
 void prove_room(const std::string& directory) {
   constexpr std::size_t kBytes = 256 * 1024;
   std::error_code hidden;
@@ -16,7 +16,8 @@ void prove_room(const std::string& directory) {
   try {
     StateFile{directory}.append(std::vector<std::byte>(kBytes));
   } catch (const Failure& failure) {
-    throw Failure{SY_CLOSED, directory + " could not be opened again: " + failure.what()};
+    throw Failure{
+        SY_CLOSED, "make room in " + directory + ", or mend it, and swap again: " + failure.what()};
   }
 }
 
