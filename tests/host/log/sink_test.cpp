@@ -90,7 +90,9 @@ TEST_P(SinkInto, LosesLinesThatNobodyReadsAndSaysHowMany) {
   EXPECT_LT(lost, 200U);
 
   // When a terminal has room again is not the reader's to know.
+  const auto deadline = std::chrono::steady_clock::now() + 60s;
   for (std::uint64_t before = 0; before != sink_->lost();) {
+    ASSERT_LT(std::chrono::steady_clock::now(), deadline) << "no line is taken any more";
     before = sink_->lost();
     while (read(0ms)) {
     }
