@@ -3,7 +3,6 @@
 #include <boost/assert.hpp>
 #include <boost/core/demangle.hpp>
 
-#include <algorithm>
 #include <cstdint>
 #include <dlfcn.h>
 #include <link.h>
