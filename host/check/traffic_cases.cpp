@@ -7,6 +7,7 @@
 #include <csignal>
 #include <functional>
 #include <random>
+#include <utility>
 
 namespace switchyard::host {
 
@@ -17,6 +18,8 @@ namespace {
 constexpr std::size_t kTogether = 50;  ///< connections open at once
 constexpr std::size_t kWarmRounds = 8; ///< rounds until pools and buffers have grown
 constexpr auto kSettle = 10s;
+constexpr std::uint64_t kLeftMax = 128U << 10; ///< bytes that a series of connections may leave
+constexpr int kLeakSeries = 4; ///< a pool or an arena grows in one series, a leak in every one
 constexpr std::size_t kNonsenseMax = 4096;
 
 /// What one connection does, the `at`-th of all; it may still be open when that returns.
@@ -65,6 +68,19 @@ void under(
   const auto after = served->settled(before);
   if (!alive()) return;
   judge_growth(before, after, trial.connections, "connection", result);
+  auto earlier = before.resident;
+  auto later = after.resident;
+  for (int series = 1; later > earlier + kLeftMax; ++series) {
+    if (series == kLeakSeries) {
+      result.find(
+          "about " + std::to_string((later - earlier) / trial.connections) +
+          " bytes of memory stay behind with each connection: free what belongs to one "
+          "however it ends");
+      break;
+    }
+    if (!come_and_leave(trial.connections)) return;
+    earlier = std::exchange(later, served->state().resident);
+  }
   served->signal(SIGTERM);
   judge_end(*served, plugin, when, result);
 }

@@ -24,6 +24,7 @@ FAULTS = {
     "leaves_a_descriptor": ("swaps", r"^\d+ descriptors more are open after 10 swaps \(.*/dev/null\): close what the plugin opens$"),
     "leaves_a_descriptor_each": ("connections", r"descriptors more are open after 200 connections"),
     "leaves_memory": ("swaps", r"^\d+ KiB of memory stay behind with each swap: free in destroy\(\)"),
+    "leaves_memory_each": ("connections", r"^about [12]\d\d\d bytes of memory stay behind with each connection: free what"),
     "leaves_a_thread": ("swaps", r"crashed|threads more run after 10 swaps"),
     "leaves_a_timer": ("life", r"^its code had to stay in memory: 1 timer left: stop every timer before stop\(\) returns$"),
     "keeps_ticking": ("life", r"^it left 1 timer running after stop\(\): stop every timer before stop\(\) returns$"),

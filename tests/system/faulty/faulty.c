@@ -118,6 +118,10 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   guest->connection = connection;
 #if defined(LEAVES_A_DESCRIPTOR_EACH)
   if (dup(0) < 0) return SY_INTERNAL;
+#elif defined(LEAVES_MEMORY_EACH)
+  static void* volatile left; /* or the compiler leaves it out */
+  left = malloc(2048);
+  memset(left, 1, 2048);
 #elif defined(GOES_ON) || defined(STAYS_CLOSED)
   const sy_bytes answer = {"ok\n", 3};
   size_t written = 0;
