@@ -38,6 +38,8 @@ struct ServedPlugin {
 
 /// Its name in the configuration that is made.
 inline constexpr std::string_view kUnderTrial = "trial";
+/// What that configuration is called where a sentence names its file.
+inline constexpr std::string_view kTrialFile = "plugin check";
 
 /// A whole server in a process of its own, that works in a directory of its own and serves a
 /// plugin. Ended and cleaned up by the destructor.

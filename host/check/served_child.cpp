@@ -45,7 +45,7 @@ int serve_on_trial() {
   if (request.at("parent") != ::getppid()) return EXIT_FAILURE; // it had died before prctl()
 
   Config config;
-  config.file = "plugin check";
+  config.file = kTrialFile;
   config.host.data_dir = request.at("directory").as_string();
   config.host.loops = 2;
   config.limits.connections_per_client = 0;

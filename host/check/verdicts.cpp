@@ -1,5 +1,8 @@
 #include <host/check/verdicts.hpp>
 
+#include <boost/algorithm/string/erase.hpp>
+#include <boost/algorithm/string/replace.hpp>
+
 #include <algorithm>
 #include <filesystem>
 #include <map>
@@ -89,6 +92,11 @@ ServedPlugin served_plugin(const PluginCheck& trial, const Examined& plugin) {
 std::string said_by_host(std::string sentence) {
   const auto prefix = "plugin " + std::string{kUnderTrial} + ": ";
   if (sentence.starts_with(prefix)) sentence.erase(0, prefix.size());
+  // The author has given options, and no file to point into.
+  const auto place = " at " + std::string{kTrialFile} + ":0";
+  boost::replace_first(
+      sentence, R"(take isolation = "process")" + place + " away", "leave out --isolated");
+  boost::erase_all(sentence, place);
   if (sentence.find("requires") != sentence.npos && sentence.find("provides") != sentence.npos)
     sentence += " (name its file with --with)";
   return sentence;

@@ -13,7 +13,7 @@ namespace switchyard::host {
 /// What a server is to serve for `trial`.
 [[nodiscard]] ServedPlugin served_plugin(const PluginCheck& trial, const Examined& plugin);
 
-/// A sentence of the host's without the name that the trial gave the plugin.
+/// A sentence of the host's without the names that the trial gave the plugin and its configuration.
 [[nodiscard]] std::string said_by_host(std::string sentence);
 
 /// `sentence`, and the last errors of a log that its author will not see.

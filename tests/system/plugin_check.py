@@ -143,6 +143,10 @@ class BadPlugins(unittest.TestCase):
         (finding,) = findings(report)["life"]
         self.assertRegex(finding, FAULTS["keeps_ticking"][1])
 
+    def test_what_cannot_be_isolated_hears_of_the_option(self):
+        _, report = check(server.PLUGINS / "netrpc.so", "--quick", "--isolated")
+        self.assertRegex(str(findings(report)), "in a process of its own: leave out --isolated")
+
     def test_a_file_that_is_none(self):
         code, report = check("/no/such/plugin.so")
         self.assertEqual(code, 1)
