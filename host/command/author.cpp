@@ -1,11 +1,13 @@
 #include "author.hpp"
 
+#include "command_line.hpp"
 #include "project.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <CLI/CLI.hpp>
 
+#include <iostream>
 #include <string>
 
 namespace switchyard::host {
@@ -80,6 +82,20 @@ void add_author_commands(
   project->callback(
       [&wanted, &carry_out] { carry_out = [&wanted] { return plugin_new(wanted); }; });
   add_check(parent, order.check, carry_out);
+}
+
+int run_author_command_line(int argc, char** argv) {
+  CLI::App app{"Begins plugins for the switchyard server, and checks them.", "switchyard-plugin"};
+  app.require_subcommand(1);
+  AuthorOrder order;
+  std::function<ExitCode()> carry_out;
+  add_author_commands(app, order, carry_out);
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
+  }
+  return carry_out();
 }
 
 } // namespace switchyard::host

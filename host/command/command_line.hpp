@@ -6,4 +6,7 @@ namespace switchyard::host {
 /// with.
 [[nodiscard]] int run_command_line(int argc, char** argv);
 
+/// The same for `switchyard-plugin`, which has only the commands of an author.
+[[nodiscard]] int run_author_command_line(int argc, char** argv);
+
 } // namespace switchyard::host
