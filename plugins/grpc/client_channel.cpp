@@ -113,14 +113,17 @@ sy_status ClientChannel::begin(
   const auto due = ever ? nanoseconds::max()
                         : began + nanoseconds{static_cast<nanoseconds::rep>(request.timeout)};
 
+  const auto self = shared_from_this(); // the call may end, and the channel with it
   std::unique_lock lock{mutex_};
   if (closed_ || draining_) return SY_CANCELLED;
   if (!connection_ && waiting_.size() >= kWaitingMax) return SY_LIMIT;
-  auto* const call = new ClientCall{shared_from_this(), request, listener, due};
+  auto* const call = new ClientCall{self, request, listener, due};
   if (made != nullptr) *made = call;
   const auto connection = connection_;
   calls_.emplace(call, connection.get());
   if (!connection) waiting_.push_back(call);
+  const auto starting =
+      connection ? std::shared_lock{starting_} : std::shared_lock<std::shared_mutex>{};
   lock.unlock();
   connection ? call->start(connection, due - began) : look_after_waiting();
   return SY_OK;
@@ -356,8 +359,12 @@ void ClientChannel::give_up(Link& link) {
     next_dial_ = now();
   }
   const auto connection = std::exchange(link.connection, nullptr); // goes after the mutex
-  const std::lock_guard lock{mutex_};
-  if (connection_ == connection) connection_.reset();
+  {
+    const std::lock_guard lock{mutex_};
+    if (connection_ == connection) connection_.reset();
+  }
+  // gRPC fails a call that it gets after GOAWAY, so that waits for those who have the connection.
+  const std::lock_guard started{starting_};
 }
 
 ClientChannel::Link::Link(ClientChannel& of, sy_connection* to_server, sy_connection* to_client)

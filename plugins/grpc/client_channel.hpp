@@ -18,6 +18,7 @@
 #include <mutex>
 #include <optional>
 #include <random>
+#include <shared_mutex>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -157,6 +158,8 @@ private:
   std::shared_ptr<ClientChannel> looking_; ///< itself while looked_for() comes
   bool draining_ = false;
   bool closed_ = false;
+
+  std::shared_mutex starting_; ///< shared from taking `connection_` until gRPC has the call
 
   // [loop]
   std::shared_ptr<ClientChannel> self_; ///< until nothing is left
