@@ -28,14 +28,17 @@ bool write_all(int descriptor, std::string_view bytes) {
   return true;
 }
 
-bool sync_directory_of(const std::string& path) {
-  const auto slash = path.rfind('/');
-  const auto directory = slash == std::string::npos ? "." : path.substr(0, slash + 1);
-  const int descriptor = open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+bool sync_file(const std::string& path) {
+  const int descriptor = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) return false;
   const auto synced = fsync(descriptor) == 0;
   close(descriptor);
   return synced;
+}
+
+bool sync_directory_of(const std::string& path) {
+  const auto slash = path.rfind('/');
+  return sync_file(slash == std::string::npos ? "." : path.substr(0, slash + 1));
 }
 
 /// Gives the finished file its name.
@@ -81,6 +84,11 @@ write_file(const std::string& path, const std::string& bytes, mode_t mode, Exist
   if (done) return {};
   unlink(temporary.c_str());
   return error;
+}
+
+boost::system::result<void> make_durable(const std::string& path) {
+  if (sync_file(path) && sync_directory_of(path)) return {};
+  return last_error();
 }
 
 } // namespace switchyard::host

@@ -18,4 +18,8 @@ enum class Existing : std::uint8_t { Keep, Replace };
 [[nodiscard]] boost::system::result<void>
 write_file(const std::string& path, const std::string& bytes, mode_t mode, Existing existing);
 
+/// Has a file or a directory that is there outlast a loss of power, with its name. Fails with what
+/// the system says.
+[[nodiscard]] boost::system::result<void> make_durable(const std::string& path);
+
 } // namespace switchyard::host
