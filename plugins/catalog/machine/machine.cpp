@@ -1,4 +1,5 @@
 #include <plugins/catalog/machine/apply.hpp>
+#include <plugins/catalog/machine/current.hpp>
 #include <plugins/catalog/machine/image.hpp>
 #include <plugins/catalog/machine/machine.hpp>
 #include <plugins/catalog/state/imported.hpp>
@@ -6,9 +7,7 @@
 #include <plugins/catalog/state/services.hpp>
 #include <plugins/catalog/store/key.hpp>
 
-#include <charconv>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 #include <utility>
 
@@ -17,47 +16,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view kPrefix = "state-";
-
 // Commands after which what they have changed is made durable, so that raft's log can be cut.
 constexpr std::uint64_t kFlushCommands = 50'000;
-
-fs::path current_file(const std::string& directory) {
-  return fs::path{directory} / "current";
-}
-
-std::string read_current(const std::string& directory) {
-  std::string name;
-  std::ifstream{current_file(directory)} >> name;
-  return name.starts_with(kPrefix) ? name : std::string{kPrefix} + "1";
-}
-
-/// Renamed into place: after a crash it names the old one or the new one.
-void write_current(const std::string& directory, const std::string& name) {
-  const auto file = current_file(directory);
-  auto beside = file;
-  beside += ".new";
-  std::ofstream out{beside};
-  out << name << '\n';
-  out.close();
-  std::error_code error;
-  if (out) fs::rename(beside, file, error);
-  if (!out || error) throw Failure{SY_CLOSED, "cannot write " + file.string()};
-}
-
-std::string next_name(const std::string& name) {
-  std::uint64_t number = 0;
-  std::from_chars(name.data() + kPrefix.size(), name.data() + name.size(), number);
-  return std::string{kPrefix} + std::to_string(number + 1);
-}
-
-void remove_all_but(const std::string& directory, const std::string& name) {
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator{directory, error}) {
-    const auto found = entry.path().filename().string();
-    if (found.starts_with(kPrefix) && found != name) fs::remove_all(entry.path(), error);
-  }
-}
 
 /// The state of an older version lacks the table of who speaks Connect for a service.
 void add_tables(Store& store) {
@@ -97,11 +57,9 @@ Machine::Machine(
   fs::create_directory(directory_, error);
   if (!error) fs::permissions(directory_, fs::perms::owner_all, error);
   if (error) throw Failure{SY_INVALID, "cannot make " + directory_ + ": " + error.message()};
-  name_ = read_current(directory_);
-  remove_all_but(directory_, name_);
+  name_ = open_current(directory_);
   store_ = open(name_);
   add_tables(*store_);
-  write_current(directory_, name_);
   watches_.replaced(store_->applied());
 }
 
@@ -172,7 +130,7 @@ std::function<void(Machine::Sink)> Machine::capture() {
 }
 
 void Machine::restore(std::uint64_t index, const Source& source) {
-  beside_name_ = next_name(name_);
+  beside_name_ = next_state(name_);
   std::error_code error;
   fs::remove_all(fs::path{directory_} / beside_name_, error);
   try {
