@@ -45,6 +45,18 @@ class Catalog(Clustered):
         """Of a write that has begun nobody knows then whether it happens: that says an error."""
         self.assertLessEqual(self.swapped_under_load("raft")["errors"], CALLERS * SWAPS)
 
+    def test_a_state_that_could_not_be_opened_again_is_not_closed(self):
+        (member,) = self.cluster(1)
+        until(member.serves, "a leader")
+        directory = pathlib.Path(member.plugins["catalog"]["config"]["data_dir"])
+        aside = directory.rename(directory.with_name("aside"))
+        directory.touch()  # takes no new file, as a full disk takes none
+        self.assertIn("or mend it, and swap again", command("plugin", "swap", "catalog", "--socket", member.server.socket, expected=1))
+        self.assertTrue(member.serves())
+        directory.unlink()
+        aside.rename(directory)
+        command("plugin", "swap", "catalog", "--socket", member.server.socket)
+
     def swapped_under_load(self, plugin):
         (member,) = self.cluster(1)
         until(member.serves, "a leader")
