@@ -95,7 +95,7 @@ void Instance::quiesce(const StateSink& sink) {
 }
 
 void Instance::take_over(const State& state) {
-  if (state.version != HandOver::kFormat || state.descriptors.size() != 1) {
+  if (state.version > HandOver::kFormat || state.descriptors.size() != 1) {
     throw Failure{SY_INVALID, "what was handed over is not of another version of raft"};
   }
   const auto handed = decode_hand_over(state.data);

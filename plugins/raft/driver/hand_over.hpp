@@ -12,7 +12,7 @@ namespace switchyard::raft {
 /// on the disk, and enough of what is there that the next one can prove to have found all of it.
 struct HandOver {
   /// How it is written; "state" of the manifest.
-  static constexpr std::uint32_t kFormat = 1;
+  static constexpr std::uint32_t kFormat = 2; ///< 1 is the same, beside a log without salt
 
   std::string id; ///< of this server
   Ballot ballot;

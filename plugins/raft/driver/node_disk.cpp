@@ -72,11 +72,31 @@ void Node::open_core(std::uint64_t commit_index) {
   }
   LogContent content;
   where.clear();
-  auto log = Log::open(*disk_, settings_.log, content, where);
+  std::random_device seed;
+  auto salted = settings_.log;
+  salted.salt = seed();
+  auto log = Log::open(*disk_, salted, content, where);
   if (!log) refuse("cannot read the log", directory + "/" + where, log.error());
   log_ = std::move(*log);
+  if (!content.torn.empty()) {
+    host_.log(
+        SY_LOG_WARN,
+        "cuts the end of the log, which was being written when it stopped or is damaged where=\"" +
+            directory + "/" + content.torn + '"');
+  }
+  const auto others = other_snapshots(*disk_, snapshot_.get());
+  if (!others) refuse("cannot read", directory, others.error());
   auto durable = raft::recover(ballot, meta, std::move(content), *log_);
-  if (!durable) refuse("cannot use the log in", directory, durable.error());
+  if (!durable) {
+    auto unused = directory;
+    for (const auto& name : *others)
+      unused += ", where " + name + " is unfinished, damaged at its end or outdated";
+    refuse("cannot use the log in", unused, durable.error());
+  }
+  for (const auto& name : *others) {
+    if (const auto done = disk_->remove(name); !done)
+      refuse("cannot remove", directory + "/" + name, done.error());
+  }
   if (log_->has_batch()) {
     const auto batch = log_->take_batch();
     if (const auto done = LogBatch{batch}.write(*disk_, settings_.log); !done) {
@@ -84,7 +104,6 @@ void Node::open_core(std::uint64_t commit_index) {
     }
     log_->written(batch);
   }
-  std::random_device seed;
   auto random = [engine = std::mt19937_64{std::uint64_t{seed()} << 32 | seed()}]() mutable {
     return engine();
   };

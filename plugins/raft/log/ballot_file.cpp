@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <vector>
 
 namespace switchyard::raft {
 namespace {
@@ -68,6 +69,7 @@ boost::system::result<BallotFile> BallotFile::open(Disk& disk) {
   BallotFile opened{std::move(*file)};
 
   int damaged = 0;
+  std::vector<Ballot> sound;
   for (std::uint64_t at : {std::uint64_t{0}, std::uint64_t{kSlotSize}}) {
     Slot slot{};
     const auto size = opened.file_->read(at, slot);
@@ -76,7 +78,10 @@ boost::system::result<BallotFile> BallotFile::open(Disk& disk) {
     const auto saved = decode(slot);
     if (!saved) {
       ++damaged;
-    } else if (saved->sequence > opened.sequence_) {
+      continue;
+    }
+    sound.push_back(saved->ballot);
+    if (saved->sequence > opened.sequence_) {
       opened.sequence_ = saved->sequence;
       opened.ballot_ = saved->ballot;
     }
@@ -86,18 +91,25 @@ boost::system::result<BallotFile> BallotFile::open(Disk& disk) {
   // What was read may be known to the system only, not to the disk.
   auto synced = opened.file_->sync();
   if (synced) synced = disk.sync();
+  const bool in_one_only = std::ranges::count(sound, opened.ballot_) == 1;
+  if (synced && in_one_only) synced = opened.write_slot(opened.ballot_);
   if (!synced) return synced.error();
   return opened;
 }
 
 boost::system::result<void> BallotFile::save(const Ballot& ballot) {
   if (failed_) return LogError::Failed;
-  const auto slot = encode({++sequence_, ballot});
-  auto done = file_->write(sequence_ % 2 * kSlotSize, slot);
-  if (done) done = file_->sync();
+  auto done = write_slot(ballot);
+  if (done) done = write_slot(ballot);
   failed_ = !done;
   if (done) ballot_ = ballot;
   return done;
+}
+
+boost::system::result<void> BallotFile::write_slot(const Ballot& ballot) {
+  const auto slot = encode({++sequence_, ballot});
+  const auto done = file_->write(sequence_ % 2 * kSlotSize, slot);
+  return done ? file_->sync() : done;
 }
 
 } // namespace switchyard::raft

@@ -5,8 +5,9 @@
 
 namespace switchyard::raft {
 
-/// Term and vote in the file `ballot`: two slots with a checksum each, written in turn, so that a
-/// crash while writing one leaves the other. One thread at a time.
+/// Term and vote in the file `ballot`: two slots with a checksum each. Both get every ballot, one
+/// after the other: neither a crash while one is written nor damage to one takes a vote back. One
+/// thread at a time.
 class BallotFile {
 public:
   /// Reads the file, or makes an empty one. Fails with LogError::BallotDamaged or the disk's error.
@@ -19,6 +20,8 @@ public:
 
 private:
   explicit BallotFile(std::unique_ptr<File> file) : file_{std::move(file)} {}
+
+  [[nodiscard]] boost::system::result<void> write_slot(const Ballot& ballot);
 
   std::unique_ptr<File> file_;
   std::uint64_t sequence_ = 0; ///< of the last slot written; the next goes to the other one

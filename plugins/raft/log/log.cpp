@@ -46,7 +46,7 @@ Log::Location Log::add(RecordKind kind, const Entry& entry) {
   const auto size = record_size(entry);
   auto& chunk = room_for(size);
   const Location at{active_->number, end_, static_cast<std::uint32_t>(size)};
-  append_record(chunk.bytes, {kind, entry, synced_});
+  append_record(chunk.bytes, {kind, entry, synced_}, active_->salt);
   end_ += at.size;
   return at;
 }
@@ -62,6 +62,7 @@ LogChunk& Log::room_for(std::size_t size) {
     chunk->seals = std::exchange(active_, std::make_shared<Segment>());
     chunk->seals_at = end_;
     active_->number = ++last_number_;
+    active_->salt = settings_.salt + last_number_;
     segments_.emplace(last_number_, active_);
     end_ = kSegmentHeaderSize;
     synced_ = end_;
@@ -145,7 +146,7 @@ result<StoredEntry> LogPlace::read() const {
   const auto read = segment->file->read(offset, stored.bytes);
   if (!read) return read.error();
   if (*read != size) return LogError::Damaged;
-  const auto decoded = decode_record(stored.bytes);
+  const auto decoded = decode_record(stored.bytes, segment->salt);
   if (!decoded || decoded->record.entry.index != index) return LogError::Damaged;
   stored.entry = decoded->record.entry;
   return stored;

@@ -17,11 +17,15 @@ struct LogSettings {
   /// Of what was written last so much stays in memory, for the followers and the state machine that
   /// are about to ask for it. Besides, all that is not written yet.
   std::size_t recent_bytes = 16U << 20;
+
+  /// What no client can know. A new segment's salt is this and its number.
+  std::uint32_t salt = 0;
 };
 
 /// A file of the log. Its writer opens it, after that readers may use it.
 struct Segment {
   std::uint32_t number = 0;
+  std::uint32_t salt = 0;
   std::unique_ptr<File> file;
 };
 
@@ -76,6 +80,7 @@ struct LogPlace {
 struct LogContent {
   TermRuns terms;
   std::vector<StoredConfiguration> configurations;
+  std::string torn{}; ///< file and offset of a tail that was cut
 };
 
 /// The replicated log in segment files. A log is a sequence of records that add entries or take

@@ -11,7 +11,7 @@ using boost::system::result;
 result<void> begin(Disk& disk, Segment& segment, const LogSettings& settings) {
   auto file = disk.open(segment_name(segment.number));
   if (!file) return file.error();
-  const auto header = segment_header(segment.number);
+  const auto header = segment_header(segment.number, segment.salt);
   auto done = (*file)->resize(settings.segment_bytes);
   if (done) done = (*file)->write(0, header);
   if (done) done = (*file)->sync();

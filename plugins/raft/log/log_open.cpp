@@ -50,14 +50,17 @@ Log::open(Disk& disk, const LogSettings& settings, LogContent& content, std::str
       if (const auto removed = disk.remove(segment_name(number)); !removed) return removed.error();
       continue;
     }
-    auto segment = std::make_shared<Segment>(Segment{number, std::move(*file)});
+    auto segment = std::make_shared<Segment>(Segment{number, found->salt, std::move(*file)});
     log->segments_.emplace(number, segment);
     log->last_number_ = number;
     if (!last) continue;
 
     // What was read may be known to the system only, not to the disk.
     result<void> done;
-    if (!found->clean) done = segment->file->resize(found->end);
+    if (!found->clean) {
+      content.torn = segment_name(number) + " at " + std::to_string(found->end);
+      done = segment->file->resize(found->end);
+    }
     if (done) done = segment->file->sync();
     if (!done) return done.error();
     if (!found->clean) continue;

@@ -41,7 +41,7 @@ std::size_t record_size(const raftwire::Entry& entry) noexcept {
   return padded(kRecordHeaderSize + entry.data.size() + entry.extensions.size());
 }
 
-void append_record(std::vector<std::byte>& out, const Record& record) {
+void append_record(std::vector<std::byte>& out, const Record& record, std::uint32_t salt) {
   const auto& entry = record.entry;
   const auto payload = entry.data.size() + entry.extensions.size();
   BOOST_ASSERT(payload <= UINT32_MAX - kRecordHeaderSize - kRecordAlignment);
@@ -63,7 +63,7 @@ void append_record(std::vector<std::byte>& out, const Record& record) {
   text += entry.data.copy(text, entry.data.size());
   entry.extensions.copy(text, entry.extensions.size());
   const std::span covered{header + kPayloadSizeAt, kRecordHeaderSize - kPayloadSizeAt + payload};
-  boost::endian::store_little_u32(octets(header + kChecksumAt), crc32c(covered));
+  boost::endian::store_little_u32(octets(header + kChecksumAt), crc32c(covered, salt));
 }
 
 std::size_t claimed_record_size(std::span<const std::byte> bytes) noexcept {
@@ -73,7 +73,8 @@ std::size_t claimed_record_size(std::span<const std::byte> bytes) noexcept {
       std::size_t{boost::endian::load_little_u32(octets(bytes.data() + kPayloadSizeAt))});
 }
 
-std::optional<DecodedRecord> decode_record(std::span<const std::byte> bytes) noexcept {
+std::optional<DecodedRecord>
+decode_record(std::span<const std::byte> bytes, std::uint32_t salt) noexcept {
   if (bytes.size() < kRecordHeaderSize) return std::nullopt;
   const auto* header = bytes.data();
   const auto kind = std::to_integer<std::uint8_t>(header[kKindAt]);
@@ -89,7 +90,7 @@ std::optional<DecodedRecord> decode_record(std::span<const std::byte> bytes) noe
   const auto size = padded(kRecordHeaderSize + payload);
   const auto covered = bytes.subspan(kPayloadSizeAt, kRecordHeaderSize - kPayloadSizeAt + payload);
   if (size > bytes.size()) return std::nullopt;
-  if (crc32c(covered) != boost::endian::load_little_u32(octets(header + kChecksumAt))) {
+  if (crc32c(covered, salt) != boost::endian::load_little_u32(octets(header + kChecksumAt))) {
     return std::nullopt;
   }
   return DecodedRecord{view_record(bytes), size};

@@ -16,7 +16,7 @@ enum class RecordKind : std::uint8_t {
 
 /// One record of a segment. All numbers little endian:
 ///
-///      0  u32  CRC-32C of everything from 4 to the end of the payload
+///      0  u32  CRC-32C of everything from 4 to the end of the payload, from the segment's salt on
 ///      4  u32  bytes of payload: data, then extensions
 ///      8  u64  index
 ///     16  u64  term
@@ -41,7 +41,7 @@ inline constexpr std::size_t kRecordAlignment = 8;
 /// Bytes a record takes in the file.
 [[nodiscard]] std::size_t record_size(const raftwire::Entry& entry) noexcept;
 
-void append_record(std::vector<std::byte>& out, const Record& record);
+void append_record(std::vector<std::byte>& out, const Record& record, std::uint32_t salt);
 
 /// A record and the bytes it took.
 struct DecodedRecord {
@@ -58,6 +58,7 @@ struct DecodedRecord {
 
 /// Reads the record at the start of `bytes`, into which it points; nullopt if there is no whole and
 /// sound one. Pure, no allocation.
-[[nodiscard]] std::optional<DecodedRecord> decode_record(std::span<const std::byte> bytes) noexcept;
+[[nodiscard]] std::optional<DecodedRecord>
+decode_record(std::span<const std::byte> bytes, std::uint32_t salt) noexcept;
 
 } // namespace switchyard::raft

@@ -14,9 +14,12 @@
 namespace switchyard::raft {
 namespace {
 
-constexpr std::string_view kMagic = "sy-raft1"; // the last character is the version of the format
+// The last character is the version of the format. The first had no salt, which is a salt of 0.
+constexpr std::string_view kMagic = "sy-raft2";
+constexpr std::string_view kUnsaltedMagic = "sy-raft1";
 constexpr std::size_t kNumberAt = 8;
 constexpr std::size_t kChecksumAt = 16;
+constexpr std::size_t kSaltAt = 20;
 constexpr std::string_view kSuffix = ".log";
 constexpr std::size_t kDigits = 16;
 
@@ -35,9 +38,9 @@ bool zeros(std::span<const std::byte> bytes) {
 
 /// True if a record in `tail`, which begins at `end` of the file, proves that there was a sound one
 /// at `end`.
-bool proven_damaged(std::span<const std::byte> tail, std::size_t end) {
+bool proven_damaged(std::span<const std::byte> tail, std::size_t end, std::uint32_t salt) {
   for (auto at = kRecordAlignment; at < tail.size(); at += kRecordAlignment) {
-    const auto decoded = decode_record(tail.subspan(at));
+    const auto decoded = decode_record(tail.subspan(at), salt);
     if (decoded && decoded->record.synced > end) return true;
   }
   return false;
@@ -78,12 +81,13 @@ private:
 };
 
 /// The record at `at`, with its bytes in the window; nullopt if there is no sound one.
-boost::system::result<std::optional<DecodedRecord>> record_at(Window& window, std::size_t at) {
+boost::system::result<std::optional<DecodedRecord>>
+record_at(Window& window, std::size_t at, std::uint32_t salt) {
   const auto header = window.from(at, kRecordHeaderSize);
   if (!header) return header.error();
   const auto bytes = window.from(at, claimed_record_size(*header));
   if (!bytes) return bytes.error();
-  return decode_record(*bytes);
+  return decode_record(*bytes, salt);
 }
 
 /// Up to where nothing but zeros follows; `size`, or anything before what is not zero.
@@ -94,6 +98,16 @@ boost::system::result<std::size_t> zeros_from(Window& window, std::size_t at, st
     if (!zeros(bytes->first(std::min(kWindow, size - at)))) return at;
   }
   return size;
+}
+
+/// The salt, if `bytes` begin with the header of that segment.
+std::optional<std::uint32_t> salt_of(std::span<const std::byte> bytes, std::uint32_t number) {
+  if (bytes.size() < kSegmentHeaderSize) return std::nullopt;
+  const auto salt =
+      boost::endian::load_little_u32(reinterpret_cast<const unsigned char*>(&bytes[kSaltAt]));
+  if (!std::ranges::equal(bytes.first(kSegmentHeaderSize), segment_header(number, salt)))
+    return std::nullopt;
+  return salt;
 }
 
 } // namespace
@@ -112,12 +126,13 @@ std::optional<std::uint32_t> segment_number(const std::string& name) {
   return number;
 }
 
-std::array<std::byte, kSegmentHeaderSize> segment_header(std::uint32_t number) {
+std::array<std::byte, kSegmentHeaderSize> segment_header(std::uint32_t number, std::uint32_t salt) {
   std::array<std::byte, kSegmentHeaderSize> header{};
-  std::memcpy(header.data(), kMagic.data(), kMagic.size());
+  std::memcpy(header.data(), (salt != 0 ? kMagic : kUnsaltedMagic).data(), kMagic.size());
   boost::endian::store_little_u64(octets(&header[kNumberAt]), number);
   boost::endian::store_little_u32(
-      octets(&header[kChecksumAt]), crc32c(std::span{header}.first(kChecksumAt)));
+      octets(&header[kChecksumAt]), crc32c(std::span{header}.first(kChecksumAt), salt));
+  boost::endian::store_little_u32(octets(&header[kSaltAt]), salt);
   return header;
 }
 
@@ -131,31 +146,23 @@ boost::system::result<SegmentContent> read_segment(
   if (!size) return size.error();
   if (*size > std::numeric_limits<std::uint32_t>::max()) return LogError::Damaged;
   Window window{file, *size};
-  const auto torn_at = [&](std::size_t end) -> boost::system::result<void> {
-    Window all{file, *size};
-    const auto tail = all.from(end, *size);
-    if (!tail) return tail.error();
-    if (proven_damaged(*tail, end)) return LogError::Damaged;
-    return {};
-  };
-
-  SegmentContent content;
-  const auto header = segment_header(number);
-  const auto found = window.from(0, header.size());
-  if (!found) return found.error();
-  content.begun = found->size() >= header.size() &&
-                  std::ranges::equal(found->first(header.size()), std::span{header});
+  const auto header = window.from(0, kSegmentHeaderSize);
+  if (!header) return header.error();
+  const auto salt = salt_of(*header, number);
   damaged_at = 0;
-  if (!content.begun) {
+  if (!salt) {
     // Its header is durable before its first record is written.
     if (!last) return LogError::Damaged;
-    if (const auto torn = torn_at(0); !torn) return torn.error();
-    return content;
+    const auto blank = zeros_from(window, kSegmentHeaderSize, *size);
+    if (!blank) return blank.error();
+    if (*blank != *size) return LogError::Damaged;
+    return SegmentContent{};
   }
+  SegmentContent content{.begun = true, .salt = *salt};
 
   std::size_t at = kSegmentHeaderSize;
   for (;;) {
-    const auto decoded = record_at(window, at);
+    const auto decoded = record_at(window, at, *salt);
     if (!decoded) return decoded.error();
     damaged_at = at;
     if (!*decoded) break;
@@ -171,7 +178,10 @@ boost::system::result<SegmentContent> read_segment(
   if (!blank) return blank.error();
   content.clean = *blank == *size;
   if (content.clean) return content;
-  if (const auto torn = torn_at(at); !torn) return torn.error();
+  Window all{file, *size};
+  const auto tail = all.from(at, *size);
+  if (!tail) return tail.error();
+  if (proven_damaged(*tail, at, *salt)) return LogError::Damaged;
   return content;
 }
 

@@ -19,13 +19,17 @@ inline constexpr std::uint32_t kSegmentHeaderSize = 64;
 /// The number in a name; nullopt if it is not one of a segment.
 [[nodiscard]] std::optional<std::uint32_t> segment_number(const std::string& name);
 
-[[nodiscard]] std::array<std::byte, kSegmentHeaderSize> segment_header(std::uint32_t number);
+/// The checksums of its records begin with `salt`, so that what a client has put into a command is
+/// never taken for a record.
+[[nodiscard]] std::array<std::byte, kSegmentHeaderSize>
+segment_header(std::uint32_t number, std::uint32_t salt);
 
 /// What was found in a segment.
 struct SegmentContent {
-  bool begun = false;    ///< it has its header
-  std::uint32_t end = 0; ///< behind the last sound record
-  bool clean = false;    ///< nothing but zeros follows
+  bool begun = false;     ///< it has its header
+  std::uint32_t salt = 0; ///< as that says
+  std::uint32_t end = 0;  ///< behind the last sound record
+  bool clean = false;     ///< nothing but zeros follows
 };
 
 /// Reads a segment and hands its records, with their offset and size, to `each`, which returns

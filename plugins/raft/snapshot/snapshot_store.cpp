@@ -21,16 +21,21 @@ result<std::shared_ptr<const SnapshotFile>> open_latest_snapshot(Disk& disk, std
     if (!*file || !(*file)->accepted()) continue;
     if (!latest || order(*latest) < order(**file)) latest = std::move(*file);
   }
-  // What was read may not be durable yet: what is removed now, and the log, depend on it.
+  // What was read may not be durable yet: the log depends on it, and what is removed.
   if (latest) {
     if (const auto done = latest->accept(); !done) return done.error();
   }
-  for (const auto& name : *names) {
-    if (!is_snapshot_name(name) || (latest && name == latest->name())) continue;
-    if (const auto done = disk.remove(name); !done) return done.error();
-  }
   if (const auto done = disk.sync(); !done) return done.error();
   return latest;
+}
+
+result<std::vector<std::string>> other_snapshots(Disk& disk, const SnapshotFile* latest) {
+  auto names = disk.list();
+  if (!names) return names;
+  std::erase_if(*names, [&](const std::string& name) {
+    return !is_snapshot_name(name) || (latest != nullptr && name == latest->name());
+  });
+  return names;
 }
 
 } // namespace switchyard::raft

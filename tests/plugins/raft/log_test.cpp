@@ -167,6 +167,7 @@ TEST(RaftLog, RefusesDamageInTheMiddleAndNamesIt) {
       {"the header of a segment", 1, 3, "0000000000000001.log at 0"},
       {"a record of the first segment", 1, 64 + 48 + 8, "0000000000000001.log at 112"},
       {"the header of the last segment", 3, 3, "0000000000000003.log at 0"},
+      {"the salt of the last segment", 3, 21, "0000000000000003.log at 0"},
       {"a record of the last segment", 3, 64 + 2, "0000000000000003.log at 64"},
   };
 
@@ -186,6 +187,37 @@ TEST(RaftLog, RefusesDamageInTheMiddleAndNamesIt) {
   Opened log{disk};
   EXPECT_EQ(log.log.error(), LogError::SegmentMissing);
   EXPECT_EQ(log.where, segment_name(2));
+}
+
+TEST(RaftLog, TakesNoRecordInACommandForTheProofOfDamage) {
+  std::vector<std::byte> forged;
+  append_record(forged, {RecordKind::Entry, entry(3, 1, ""), UINT32_MAX}, 0);
+  SimulatedDisk disk;
+  {
+    Opened log{disk};
+    log->append(entry(1, 1, "content"));
+    ASSERT_TRUE(flush(*log, disk));
+    log->append(entry(2, 1, {reinterpret_cast<const char*>(forged.data()), forged.size()}));
+    ASSERT_TRUE(flush(*log, disk));
+  }
+  disk.damage(segment_name(1), 112); // as if that part had not been written
+  Opened log{disk};
+  ASSERT_TRUE(log.log) << log.where;
+  EXPECT_EQ(dump(*log), "1/1 content\n");
+  EXPECT_EQ(log.content.torn, "0000000000000001.log at 112");
+}
+
+TEST(RaftLog, GoesOnInASegmentWithoutSalt) {
+  const auto header = segment_header(1, 0);
+  ASSERT_EQ(std::string_view(reinterpret_cast<const char*>(header.data()), 8), "sy-raft1");
+  std::vector<std::byte> bytes{header.begin(), header.end()};
+  append_record(bytes, {RecordKind::Entry, entry(1, 1, "old"), kSegmentHeaderSize}, 0);
+  SimulatedDisk disk;
+  ASSERT_TRUE((*disk.open(segment_name(1)))->write(0, bytes));
+  Opened log{disk};
+  log->append(entry(2, 1, "new"));
+  ASSERT_TRUE(flush(*log, disk));
+  EXPECT_EQ(dump(*Opened{disk}), "1/1 old\n2/1 new\n");
 }
 
 TEST(RaftLog, FailsForGoodAfterAFailure) {
@@ -310,7 +342,7 @@ TEST(RaftLog, SurvivesACrashAtEveryOperationOfTheDisk) {
 }
 
 TEST(RaftBallot, SurvivesACrashAtEveryOperation) {
-  for (std::uint64_t crash_at = 0; crash_at < 12; ++crash_at) {
+  for (std::uint64_t crash_at = 0; crash_at < 22; ++crash_at) {
     for (std::uint64_t state = 0; state < 20; ++state) {
       Chance chance{crash_at * 1000 + state};
       SimulatedDisk disk;
@@ -337,14 +369,17 @@ TEST(RaftBallot, SurvivesACrashAtEveryOperation) {
   }
 }
 
-TEST(RaftBallot, RefusesDamage) {
+TEST(RaftBallot, KeepsAVoteWhileOneSlotAtATimeIsDamagedAndRefusesTwo) {
   SimulatedDisk disk;
   auto file = BallotFile::open(disk);
   ASSERT_TRUE(file->save({1, "a"}));
   ASSERT_TRUE(file->save({2, "b"}));
-  disk.damage("ballot", 4096 + 30);
-  EXPECT_EQ(BallotFile::open(disk)->ballot(), (Ballot{2, "b"}));
+  for (const std::size_t at : {30U, 4096U + 31, 32U}) {
+    disk.damage("ballot", at);
+    EXPECT_EQ(BallotFile::open(disk).value().ballot(), (Ballot{2, "b"}));
+  }
   disk.damage("ballot", 30);
+  disk.damage("ballot", 4096 + 30);
   EXPECT_EQ(BallotFile::open(disk).error(), LogError::BallotDamaged);
 }
 

@@ -146,6 +146,19 @@ TEST_F(RaftTrouble, FoundsAClusterWhereThatWasInterrupted) {
   EXPECT_TRUE(adds_nonvoter("s2"));
 }
 
+TEST_F(RaftTrouble, KeepsAndNamesASnapshotWithADamagedEnd) {
+  lead_with_one();
+  const auto restored = begin_call(Call::Restore{file_of("another book"), 0});
+  ASSERT_TRUE(comes([&] { return one.restored().first == "another book"; }));
+  EXPECT_EQ(apply("b"), "2");
+  restart();
+  const auto name = snapshot_on_disk()->name();
+  const auto file = std::filesystem::path{directory} / name;
+  std::filesystem::resize_file(file, std::filesystem::file_size(file) - 1);
+  EXPECT_THAT([&] { node->begin({}); }, testing::ThrowsMessage<Failure>(testing::HasSubstr(name)));
+  EXPECT_TRUE(std::filesystem::exists(file));
+}
+
 TEST_F(RaftTrouble, AppliesNothingToAStateMachineThatHasNotKeptASnapshot) {
   lead_with_one();
   one.keeps = false;

@@ -14,6 +14,8 @@ using namespace switchyard::raft;
 using Bytes = std::vector<std::byte>;
 using Places = std::vector<std::pair<std::size_t, std::size_t>>; ///< offset and size of records
 
+constexpr std::uint32_t kSalt = 0x5a17;
+
 class InMemory final : public File {
 public:
   explicit InMemory(Bytes bytes) : bytes_{std::move(bytes)} {}
@@ -50,7 +52,7 @@ InMemory made(std::span<const std::byte> input) {
     input = input.subspan(1);
     return byte;
   };
-  const auto header = segment_header(1);
+  const auto header = segment_header(1, kSalt);
   Bytes bytes{header.begin(), header.end()};
   for (auto count = take() % 5; count > 0; --count) {
     const auto length = take();
@@ -59,7 +61,7 @@ InMemory made(std::span<const std::byte> input) {
     const std::string data(size, take() % 2 == 0 ? '\0' : 'x');
     const switchyard::raftwire::Entry entry{
         take(), take(), switchyard::raftwire::EntryType::Command, data, {}};
-    append_record(bytes, {RecordKind::Entry, entry, static_cast<std::uint32_t>(take())});
+    append_record(bytes, {RecordKind::Entry, entry, static_cast<std::uint32_t>(take())}, kSalt);
   }
   const auto change = take();
   const auto at = (take() << 16 | take() << 8 | take()) % bytes.size();
@@ -74,7 +76,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   auto file = made(std::as_bytes(std::span{data, size}));
   Places expected;
   std::size_t at = kSegmentHeaderSize;
-  while (const auto decoded = decode_record(file.bytes().subspan(at))) {
+  while (const auto decoded = decode_record(file.bytes().subspan(at), kSalt)) {
     expected.emplace_back(at, decoded->size);
     at += decoded->size;
   }

@@ -76,13 +76,17 @@ INSTANTIATE_TEST_SUITE_P(
     RaftSnapshotSize,
     testing::Values(0, 1, kBlock - 1, kBlock, kBlock + 1, 3 * kBlock + 12'345));
 
-TEST(RaftSnapshotStore, KeepsTheLatestAndRemovesTheRest) {
+TEST(RaftSnapshotStore, TellsTheLatestFromTheRest) {
   SimulatedDisk disk;
   ASSERT_TRUE(write(disk, meta(7), bytes(10)));
   ASSERT_TRUE(write(disk, meta(12), bytes(20)));
   ASSERT_TRUE(write(disk, meta(9), bytes(30)));
   EXPECT_EQ(latest(disk)->meta().index, 12U);
-  EXPECT_EQ(disk.list()->size(), 1U);
+  EXPECT_THAT(
+      *other_snapshots(disk, latest(disk).get()),
+      testing::UnorderedElementsAre(
+          snapshot_name(meta(7), SnapshotOrigin::Taken),
+          snapshot_name(meta(9), SnapshotOrigin::Taken)));
 }
 
 /// What was received may yet be refused.
