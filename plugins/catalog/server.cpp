@@ -222,7 +222,12 @@ std::shared_ptr<Machine> Server::machine() const {
 void Server::led(const sy_raft_leadership& leadership) {
   leadership_.told(leadership);
   const auto leader = leadership_.leader();
-  if (!leader.address.empty()) workers_.post([this] { router_.resume(); });
+  if (!leader.address.empty()) {
+    workers_.post([this, address = leader.address] {
+      router_.follow(address);
+      router_.resume();
+    });
+  }
   const bool leads = leader.here;
   const bool anew = leads && leadership.term != std::exchange(term_, leadership.term);
   const bool led = std::exchange(leads_, leads);

@@ -4,9 +4,11 @@
 import contextlib
 import json
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 from catalog_nodes import CLIENT, LIMIT, SOAK, Clustered  # first: it says where the others are
@@ -94,6 +96,18 @@ class Catalog(Clustered):
         until(members[0].serves, "a leader")
         _, at = self.speaker(members[0]).call("Status.Leader", pack({}))
         return next(member for member in members if member.at == at.decode())
+
+    def test_reads_do_not_wait_for_a_frozen_leader(self):
+        members = self.cluster(3)
+        leader = self.leader_of(members)
+        follower = next(member for member in members if member is not leader)
+        speaker = self.speaker(follower)
+        until(lambda: speaker.call("KVS.Get", pack({"Key": "any"}))[0] == "", "a connection to the leader")
+        leader.server.signal(signal.SIGSTOP)
+        begin = time.monotonic()
+        error, answer = speaker.call("KVS.Get", pack({"Key": "any"}))
+        self.assertEqual((error, answer["KnownLeader"]), ("", True))
+        self.assertLess(time.monotonic() - begin, 30)  # when yamux would first ask whether it lives
 
     def test_a_follower_says_how_long_ago_it_has_heard_of_a_leader(self):
         members = self.cluster(3)

@@ -122,21 +122,21 @@ void Router::forward(CallPointer call, Terms terms, Here here, const std::string
   if (status != SY_OK) {
     return again(std::move(call), std::move(forward->terms), std::move(forward->here));
   }
-  forwarded_[forward->id] = {invocation, forward->terms.read};
+  forwarded_[forward->id] = {invocation, forward->terms.read, address};
   static_cast<void>(forward.release());
 }
 
 void Router::answered(void* context, sy_status status, sy_string error, sy_bytes reply) {
   const std::unique_ptr<Forward> forward{static_cast<Forward*>(context)};
   auto& self = forward->router;
-  {
-    const std::lock_guard lock{self.mutex_};
-    self.forwarded_.erase(forward->id);
-  }
+  std::unique_lock lock{self.mutex_};
+  const auto noted = self.forwarded_.extract(forward->id);
+  lock.unlock();
+  const bool recalled = noted && noted.mapped().recalled;
   auto& call = *forward->call;
   if (status == SY_CANCELLED) {
     if (!forward->terms.read) return call.abandon();
-    if (self.ended_ || forward->hurried || !call.awaited()) return;
+    if (self.ended_ || (forward->hurried && !recalled) || !call.awaited()) return;
     call.hurry();
     call.hold_anew();
     return self.again(forward->call, std::move(forward->terms), std::move(forward->here));
@@ -148,7 +148,12 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
   const bool no_leader = text.find(kNoLeader) != std::string_view::npos;
   if (status == SY_OK && text.empty()) return call.reply(view(reply));
   const bool not_sent = status == SY_REFUSED; // nobody listens where the leader was
-  if (no_leader || not_sent || (status != SY_OK && forward->terms.read)) {
+  const bool broken_off = status != SY_OK && !not_sent && forward->terms.read;
+  if (broken_off && !forward->hurried) { // it may have been held for another election, minutes ago
+    call.hurry();
+    call.hold_anew();
+  }
+  if (no_leader || not_sent || broken_off) {
     return self.again(forward->call, std::move(forward->terms), std::move(forward->here));
   }
   call.fail(std::string{kHop}.append(status == SY_OK ? text : "EOF"));
@@ -158,9 +163,20 @@ void Router::cancel(const sy_netrpc_call* call) {
   const std::lock_guard lock{mutex_};
   const auto found = forwarded_.find(call);
   if (found == forwarded_.end()) return;
-  const auto& [invocation, read] = found->second;
-  if (!read) return;
-  if (const auto client = client_.lease()) client->cancel(client.provider(), invocation);
+  if (!found->second.read) return;
+  if (const auto client = client_.lease())
+    client->cancel(client.provider(), found->second.invocation);
+}
+
+void Router::follow(std::string_view leader) {
+  const std::lock_guard lock{mutex_};
+  const auto client = client_.lease();
+  if (!client) return;
+  for (auto& [_, forwarded] : forwarded_) {
+    if (!forwarded.read || forwarded.address == leader) continue;
+    forwarded.recalled = true;
+    client->cancel(client.provider(), forwarded.invocation);
+  }
 }
 
 void Router::cancel_all() {

@@ -16,6 +16,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace switchyard::catalog {
@@ -64,6 +65,10 @@ public:
   /// Decides now about all that are held: there is a leader.
   void resume();
 
+  /// Reads that wait at any other server than `leader` ask again, for what there is now: one that
+  /// has lost the lead may be frozen, and its connection takes a minute to tell.
+  void follow(std::string_view leader);
+
   /// A call that waits for another server is to end soon: a read whose caller is still there asks
   /// once more, for what there is now. Writes end by themselves.
   void cancel(const sy_netrpc_call* call);
@@ -92,6 +97,8 @@ private:
   struct Forwarded {
     sy_netrpc_invocation* invocation;
     bool read;
+    std::string address;
+    bool recalled = false; ///< by follow()
   };
 
   std::map<const sy_netrpc_call*, Forwarded> forwarded_;
