@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::chrono::nanoseconds kNoTimeout{-1}; // UINT64_MAX, as sy_grpc_request has it
 constexpr std::chrono::seconds kAfterFailure{5};   // of a command
+constexpr std::chrono::seconds kStatusLimit{1};
 constexpr std::chrono::seconds kMoment{1};
 
 /// Where a peering is dialled: the addresses an operator has given, or those its servers tell of.
@@ -113,9 +114,7 @@ Task<> Upkeep::dial(std::string id) {
 
 /// Until the peering ends, or this server's term.
 Task<> Upkeep::stay_connected(std::string id) {
-  constexpr std::uint32_t kDeparturesMax = 8; // more are no upgrade: what it is told may fail it
-  std::uint32_t departures = 0;
-  std::uint32_t failures = 0;
+  peerstream::Retries retries;
   std::uint32_t next = 0;
   auto& dialled = dialled_.at(id);
   while (!server_.leaves() && server_.leads()) {
@@ -123,21 +122,17 @@ Task<> Upkeep::stay_connected(std::string id) {
     dialled.secret = secret_of(peering);
     if (dialled.secret.empty()) co_return;
     const auto& addresses = addresses_in(*peering);
-    const auto address =
-        addresses.Get(static_cast<int>(next++ % static_cast<std::uint32_t>(addresses.size())));
+    const auto count = static_cast<std::uint32_t>(addresses.size());
+    const auto address = addresses.Get(static_cast<int>(next++ % count));
     const auto begin = Workers::Clock::now();
     bool heard = false;
     const auto code = co_await converse(*peering, dialled.secret, address, heard);
     if (code == peerstream::kOk) co_return;
-    // One that has lasted was a good one: whatever ended it is new. So was one that the peer has
-    // taken and then left, as for a swap.
     const auto lasted = Workers::Clock::now() - begin > peerstream::Exchange::kHeartbeatInterval;
-    const auto left = heard && (code == peerstream::kUnavailable || code == peerstream::kUnknown);
-    departures = lasted ? 0 : departures + (left ? 1 : 0);
-    failures = lasted || (left && departures <= kDeparturesMax) ? 1 : failures + 1;
+    const auto delay = retries.after({code, heard, lasted}, count);
     dialled.pause = std::make_shared<Signal>();
     look_soon(); // for what has changed while it talked
-    co_await wait(dialled.pause, peerstream::retry_delay(code, failures));
+    co_await wait(dialled.pause, delay);
   }
 }
 
@@ -162,9 +157,15 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   const auto code = how.status.code();
   heard = session->status().has_lastreceive();
   co_await ended(peering.id(), *session, how);
-  stream.cancel();
+  // A refusal can fail the first send before its status has been read, which a cancel would
+  // replace.
+  const auto refused = !heard && code == peerstream::kUnknown;
+  if (!refused) stream.cancel();
+  const auto limit =
+      server_.worker().at(Workers::Clock::now() + kStatusLimit, [&stream] { stream.cancel(); });
   const auto end = co_await stream.ended();
   co_await server_.worker().turn();
+  server_.worker().cancel(limit);
   const auto told = end.status.code;
   if (code == peerstream::kOk || told == SY_GRPC_OK || told == SY_GRPC_CANCELLED) co_return code;
   // As one that knows no such peering has it.

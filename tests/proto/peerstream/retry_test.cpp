@@ -33,5 +33,28 @@ TEST(PeerstreamRetry, WaitsAsTheFailureSays) {
     EXPECT_EQ(retry_delay(code, failures), delay) << code << ", " << failures;
 }
 
+TEST(Retries, WaitsLongOnlyWhenNoServerIsReached) {
+  Retries retries;
+  for (const auto delay : {8ms, 8ms, 2000ms, 8ms, 8ms, 4000ms, 8ms})
+    EXPECT_EQ(retries.after({kUnavailable}, 3), delay);
+}
+
+TEST(Retries, HoldsNoElectionAgainstTheNextFailure) {
+  Retries retries;
+  for (int round = 0; round < 5; ++round) {
+    EXPECT_EQ(retries.after({kFailedPrecondition}, 2), 8ms);
+    EXPECT_EQ(retries.after({kUnavailable}, 2), 8ms);
+  }
+  EXPECT_EQ(retries.after({kUnknown}, 2), 2s);
+}
+
+TEST(Retries, BeginsAnewAfterEightDeparturesAtMostOrAStreamThatHasLasted) {
+  Retries retries;
+  for (int departure = 0; departure < 8; ++departure)
+    EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true}, 3), 2s);
+  EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true}, 3), 4s);
+  EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true, .lasted = true}, 3), 2s);
+}
+
 } // namespace
 } // namespace switchyard::peerstream
