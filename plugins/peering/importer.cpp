@@ -94,12 +94,7 @@ Task<Outcome> Importer::deregister(std::vector<consul::DeregisterRequest> gone) 
 }
 
 Task<Outcome> Importer::apply(peerstream::Exchange::Arrival arrival) {
-  const auto outcome = co_await put(std::move(arrival));
-  applied_ = std::max(applied_, server_.records().imports_of(peer_));
-  co_return outcome;
-}
-
-Task<Outcome> Importer::put(peerstream::Exchange::Arrival arrival) {
+  if (!restores_) restores_ = server_.records().restores();
   switch (arrival.key.kind) {
   case peerstream::Kind::Service:
     return apply_service(std::move(arrival.key.name), std::move(arrival.content));

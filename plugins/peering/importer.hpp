@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,12 +27,13 @@ public:
   /// Puts a resource into the catalog. SY_INVALID: it is none that could be.
   [[nodiscard]] Task<Outcome> apply(peerstream::Exchange::Arrival arrival);
 
-  /// Whether the catalog is one of before apply(), from a backup: the other side, which sends
+  /// Whether a backup has been restored since the first apply(): the other side, which sends
   /// nothing twice in one stream, does not know. Throws Failure while there is no catalog.
-  [[nodiscard]] bool undone() const { return server_.records().imports_of(peer_) < applied_; }
+  [[nodiscard]] bool undone() const {
+    return restores_ && *restores_ != server_.records().restores();
+  }
 
 private:
-  Task<Outcome> put(peerstream::Exchange::Arrival arrival);
   Task<Outcome> apply_service(std::string name, std::string content);
   Task<Outcome> apply_names(std::string content);
   Task<Outcome> apply_bundle(std::string content);
@@ -44,7 +46,7 @@ private:
   const std::string remote_id_; ///< of the peering at the other side, if that is dialled
   const std::string peer_;      ///< its name here
   const Server::Unwanted unwanted_;
-  std::uint64_t applied_ = 0; ///< Records::imports_of when the last resource was in the catalog
+  std::optional<std::uint64_t> restores_; ///< of the catalog, before the first resource
 };
 
 /// Removes what came from a peer: its nodes with all that is on them, and its trust bundle.

@@ -155,9 +155,10 @@ std::uint64_t Records::index_of(std::string_view name) const {
   return found;
 }
 
-std::uint64_t Records::imports_of(std::string_view peer) const {
-  return index_of(of_peer(peer, "nodes")) + index_of(of_peer(peer, "services")) +
-         index_of(of_peer(peer, "checks"));
+std::uint64_t Records::restores() const {
+  std::uint64_t count = 0;
+  read([&](const CatalogReader& reader) { count = reader.restores(); });
+  return count;
 }
 
 std::vector<std::string> Records::imported_nodes(std::string_view peer) const {

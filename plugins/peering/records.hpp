@@ -44,9 +44,8 @@ public:
   /// that one. 0: there is none.
   [[nodiscard]] std::uint64_t index_of(std::string_view name) const;
 
-  /// Grows with every change of what was imported from `peer`; less than before only when a backup
-  /// of the catalog has been restored.
-  [[nodiscard]] std::uint64_t imports_of(std::string_view peer) const;
+  /// Changes when a backup of the catalog has been restored.
+  [[nodiscard]] std::uint64_t restores() const;
 
   /// Names of the nodes that were imported from `peer`, in lower case.
   [[nodiscard]] std::vector<std::string> imported_nodes(std::string_view peer) const;

@@ -71,6 +71,23 @@ class Peering(Peered):
         self.assertEqual(answer["Error"], b"")
         self.becomes({"web1": ["critical"]}, there, limit=STEP)  # told again, once it has dialled again
 
+    def test_a_newer_backup_is_restored_after_an_older_one(self):
+        here, there = self.sharing()
+        _, older = backups.ask(there.leader().at)
+        for number in range(60):  # so that its indexes are no lower than those after the older one
+            there.write("KVS.Apply", Op="set", DirEnt={"Key": f"key{number}"})
+        here.register("web2", node="n2")
+        self.becomes({"web1": ["passing"], "web2": ["passing"]}, there)
+        here.write("Catalog.Deregister", Node="n2")
+        here.register(status="warning")
+        self.becomes({"web1": ["warning"]}, there)
+        _, newer = backups.ask(there.leader().at)
+        here.register(status="critical")
+        for backup in older, newer:
+            self.becomes({"web1": ["critical"]}, there, limit=STEP)
+            self.assertEqual(backups.ask(there.leader().at, backup, Op=backups.RESTORE)[0]["Error"], b"")
+        self.becomes({"web1": ["critical"]}, there, limit=STEP)
+
     def test_a_token_is_good_once(self):
         here, there = self.clusters()
         token = self.establish(here, there)

@@ -99,6 +99,7 @@ sy_status read(void* provider, sy_catalog_read read, void* context) {
     reader.index = state->index();
     reader.get = get;
     reader.scan = scan;
+    reader.restores = machine->restores();
     read(context, &reader);
     return SY_OK;
   });

@@ -3,7 +3,6 @@
 #include <plugins/catalog/machine/current.hpp>
 
 #include <charconv>
-#include <cstdint>
 #include <cstdio>
 #include <fcntl.h>
 #include <filesystem>
@@ -72,10 +71,14 @@ void write_current(const std::string& directory, const std::string& name) {
     throw Failure{SY_CLOSED, "cannot write " + file};
 }
 
-std::string next_state(const std::string& name) {
+std::uint64_t state_number(const std::string& name) {
   std::uint64_t number = 0;
   std::from_chars(name.data() + kStatePrefix.size(), name.data() + name.size(), number);
-  return std::string{kStatePrefix} + std::to_string(number + 1);
+  return number;
+}
+
+std::string next_state(const std::string& name) {
+  return std::string{kStatePrefix} + std::to_string(state_number(name) + 1);
 }
 
 } // namespace switchyard::catalog

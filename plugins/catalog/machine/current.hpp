@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 // The databases in a catalog's directory are `state-N`, and the file `current` says which counts.
@@ -11,6 +12,9 @@ namespace switchyard::catalog {
 
 /// From its return on `name` counts, also after a loss of power. Throws Failure.
 void write_current(const std::string& directory, const std::string& name);
+
+/// The N of its name.
+[[nodiscard]] std::uint64_t state_number(const std::string& name);
 
 /// The name for a state that is to take the place of `name`.
 [[nodiscard]] std::string next_state(const std::string& name);

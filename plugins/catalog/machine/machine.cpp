@@ -85,6 +85,11 @@ std::shared_ptr<Store> Machine::store() const {
   return store_;
 }
 
+std::uint64_t Machine::restores() const {
+  const std::lock_guard lock{mutex_};
+  return state_number(name_) - 1;
+}
+
 std::shared_ptr<const Snapshot> Machine::snapshot() const {
   return store()->snapshot();
 }

@@ -40,6 +40,9 @@ public:
   /// The state now. Any thread.
   [[nodiscard]] std::shared_ptr<const Snapshot> snapshot() const;
 
+  /// How often a snapshot has taken the place of the state in this directory. Any thread.
+  [[nodiscard]] std::uint64_t restores() const;
+
   /// Ready once this has gone and nobody reads its state any more. For one caller.
   [[nodiscard]] std::future<void> closed() { return store()->closed(); }
 

@@ -41,6 +41,10 @@ typedef struct sy_catalog_reader {
       sy_bytes prefix,
       sy_catalog_visit visit,
       void* context);
+
+  /* Another number whenever a snapshot has taken the place of this server's state, and not for a
+   * swap or a restart. Minor 2. */
+  uint64_t restores;
 } sy_catalog_reader;
 
 /* Called once, inside. */

@@ -3,6 +3,7 @@
 #include <switchyard/catalog/state.h>
 #include <switchyard/interfaces.hpp>
 #include <switchyard/raft/outcome.hpp>
+#include <switchyard/version.h>
 
 #include <chrono>
 #include <cstddef>
@@ -21,6 +22,11 @@ public:
 
   /// Of the last command that is in it.
   [[nodiscard]] std::uint64_t index() const noexcept { return reader_->index; }
+
+  /// Changes whenever a snapshot takes the place of the state; 0 for a catalog before minor 2.
+  [[nodiscard]] std::uint64_t restores() const noexcept {
+    return SY_HAS(reader_, sy_catalog_reader, restores) ? reader_->restores : 0;
+  }
 
   /// Calls `visit(key, record, modify_index)`, all borrowed, for the record under `key`. False:
   /// there is none. Throws Failure, also for what `visit` throws.
