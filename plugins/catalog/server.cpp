@@ -223,8 +223,8 @@ void Server::led(const sy_raft_leadership& leadership) {
   leadership_.told(leadership);
   const auto leader = leadership_.leader();
   if (!leader.address.empty()) {
-    workers_.post([this, address = leader.address] {
-      router_.follow(address);
+    workers_.post([this] {
+      router_.follow();
       router_.resume();
     });
   }

@@ -31,6 +31,7 @@ struct Router::Forward {
   Here here;
   const sy_netrpc_call* id;
   bool hurried; ///< it does not wait for anything new
+  std::uint64_t term;
   Outstanding::Token token;
 };
 
@@ -65,8 +66,12 @@ void Router::route(CallPointer call, Terms terms, Here here) {
   if (is_here(terms)) return here(std::move(call));
   if (!is_local(terms)) return call->fail(kNoPath);
   if (mends_cluster(*call) && leadership_.leader().here) return here(std::move(call));
-  if (const auto leader = other_leader(); !leader.empty())
-    return forward(std::move(call), std::move(terms), std::move(here), leader);
+  if (const auto leader = other_leader(); !leader.empty()) {
+    const bool read = terms.read;
+    forward(std::move(call), std::move(terms), std::move(here), leader);
+    if (read && other_leader() != leader) follow(); // which has not seen it yet
+    return;
+  }
   again(std::move(call), std::move(terms), std::move(here));
   if (leadership_.ready()) workers_.post([this] { resume(); }); // it has caught up meanwhile
 }
@@ -103,10 +108,18 @@ std::vector<Workers::Task> Router::take_held() {
 void Router::forward(CallPointer call, Terms terms, Here here, const std::string& address) {
   const auto client = client_.lease();
   if (!client) return again(std::move(call), std::move(terms), std::move(here));
+  const auto term = leadership_.leader().term;
   const std::lock_guard lock{mutex_}; // before it is noted it cannot be answered, or cancelled
   const bool hurried = call->hurried();
   auto forward = std::make_unique<Forward>(Forward{
-      *this, call, std::move(terms), std::move(here), call->id(), hurried, outstanding_.begin()});
+      *this,
+      call,
+      std::move(terms),
+      std::move(here),
+      call->id(),
+      hurried,
+      term,
+      outstanding_.begin()});
   sy_netrpc_request request{};
   request.struct_size = sizeof request;
   request.tls = SY_DIAL_OUTGOING;
@@ -132,12 +145,12 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
   std::unique_lock lock{self.mutex_};
   const auto noted = self.forwarded_.extract(forward->id);
   lock.unlock();
-  const bool recalled = noted && noted.mapped().recalled;
+  const bool recalled = noted && noted.mapped().recalled && !noted.mapped().cancelled;
   auto& call = *forward->call;
   if (status == SY_CANCELLED) {
     if (!forward->terms.read) return call.abandon();
     if (self.ended_ || (forward->hurried && !recalled) || !call.awaited()) return;
-    call.hurry();
+    if (!recalled) call.hurry();
     call.hold_anew();
     return self.again(forward->call, std::move(forward->terms), std::move(forward->here));
   }
@@ -149,10 +162,7 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
   if (status == SY_OK && text.empty()) return call.reply(view(reply));
   const bool not_sent = status == SY_REFUSED; // nobody listens where the leader was
   const bool broken_off = status != SY_OK && !not_sent && forward->terms.read;
-  if (broken_off && !forward->hurried) { // it may have been held for another election, minutes ago
-    call.hurry();
-    call.hold_anew();
-  }
+  if (broken_off) call.hold_anew_once(forward->term);
   if (no_leader || not_sent || broken_off) {
     return self.again(forward->call, std::move(forward->terms), std::move(forward->here));
   }
@@ -164,11 +174,14 @@ void Router::cancel(const sy_netrpc_call* call) {
   const auto found = forwarded_.find(call);
   if (found == forwarded_.end()) return;
   if (!found->second.read) return;
+  found->second.cancelled = true;
   if (const auto client = client_.lease())
     client->cancel(client.provider(), found->second.invocation);
 }
 
-void Router::follow(std::string_view leader) {
+void Router::follow() {
+  const auto leader = other_leader();
+  if (leader.empty() && !leadership_.leader().here) return;
   const std::lock_guard lock{mutex_};
   const auto client = client_.lease();
   if (!client) return;

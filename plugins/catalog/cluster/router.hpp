@@ -16,7 +16,6 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace switchyard::catalog {
@@ -65,9 +64,9 @@ public:
   /// Decides now about all that are held: there is a leader.
   void resume();
 
-  /// Reads that wait at any other server than `leader` ask again, for what there is now: one that
+  /// Reads that wait at any other server than the leader ask again: one that
   /// has lost the lead may be frozen, and its connection takes a minute to tell.
-  void follow(std::string_view leader);
+  void follow();
 
   /// A call that waits for another server is to end soon: a read whose caller is still there asks
   /// once more, for what there is now. Writes end by themselves.
@@ -98,7 +97,8 @@ private:
     sy_netrpc_invocation* invocation;
     bool read;
     std::string address;
-    bool recalled = false; ///< by follow()
+    bool cancelled = false;
+    bool recalled = false; ///< by follow(), and it is to wait on
   };
 
   std::map<const sy_netrpc_call*, Forwarded> forwarded_;

@@ -5,11 +5,13 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace switchyard::catalog {
@@ -76,6 +78,12 @@ public:
   /// What it has waited before does not count any more.
   void hold_anew() { held_until_.reset(); }
 
+  /// The same, once for the leader of each term that it has been with: a blocking query may have
+  /// been held in another election, minutes ago.
+  void hold_anew_once(std::uint64_t term) {
+    if (std::exchange(held_after_, term) != term) hold_anew();
+  }
+
 private:
   std::optional<NetrpcCall> take() { return std::exchange(answer_, std::nullopt); }
 
@@ -83,6 +91,7 @@ private:
   std::string method_;
   std::vector<std::byte> body_;
   std::optional<Clock::time_point> held_until_;
+  std::uint64_t held_after_ = 0; ///< a term
   std::atomic<bool> hurried_ = false;
 };
 
