@@ -92,6 +92,7 @@ sy_status read(void* provider, sy_catalog_read read, void* context) {
   return at_boundary([&] {
     const auto machine = server_of(provider).machine();
     if (!machine) return SY_AGAIN;
+    const auto restores = machine->restores(); // first: an old state never has the new number
     const auto state = machine->snapshot();
     sy_catalog_reader reader{};
     reader.struct_size = sizeof reader;
@@ -99,7 +100,7 @@ sy_status read(void* provider, sy_catalog_read read, void* context) {
     reader.index = state->index();
     reader.get = get;
     reader.scan = scan;
-    reader.restores = machine->restores();
+    reader.restores = restores;
     read(context, &reader);
     return SY_OK;
   });
