@@ -20,6 +20,7 @@ constexpr std::string_view kUnsaltedMagic = "sy-raft1";
 constexpr std::size_t kNumberAt = 8;
 constexpr std::size_t kChecksumAt = 16;
 constexpr std::size_t kSaltAt = 20;
+constexpr std::size_t kGuardAt = kSegmentHeaderSize - kRecordHeaderSize;
 constexpr std::string_view kSuffix = ".log";
 constexpr std::size_t kDigits = 16;
 
@@ -133,6 +134,12 @@ std::array<std::byte, kSegmentHeaderSize> segment_header(std::uint32_t number, s
   boost::endian::store_little_u32(
       octets(&header[kChecksumAt]), crc32c(std::span{header}.first(kChecksumAt), salt));
   boost::endian::store_little_u32(octets(&header[kSaltAt]), salt);
+  if (salt == 0) return header;
+  // The reader of the first format removes a last segment whose header it does not know, unless a
+  // record without salt says that something was durable there.
+  std::vector<std::byte> guard;
+  append_record(guard, {.synced = kGuardAt}, 0);
+  std::ranges::copy(guard, &header[kGuardAt]);
   return header;
 }
 

@@ -207,6 +207,11 @@ TEST(RaftLog, TakesNoRecordInACommandForTheProofOfDamage) {
   EXPECT_EQ(log.content.torn, "0000000000000001.log at 112");
 }
 
+TEST(RaftLog, ShowsTheReaderOfTheFirstFormatThatASaltedSegmentWasBegun) {
+  const auto header = segment_header(1, 7);
+  EXPECT_GT(decode_record(std::span{header}.last(kRecordHeaderSize), 0).value().record.synced, 0U);
+}
+
 TEST(RaftLog, GoesOnInASegmentWithoutSalt) {
   const auto header = segment_header(1, 0);
   ASSERT_EQ(std::string_view(reinterpret_cast<const char*>(header.data()), 8), "sy-raft1");

@@ -2,12 +2,16 @@
 #include "node_fixture.hpp"
 
 #include <plugins/raft/log/posix_disk.hpp>
+#include <plugins/raft/log/segment.hpp>
 #include <plugins/raft/snapshot/snapshot_store.hpp>
 #include <proto/raftwire/answer.hpp>
 
 #include <tests/full_disk.hpp>
 
 #include <array>
+#include <filesystem>
+#include <fstream>
+#include <set>
 
 namespace switchyard::raft {
 namespace {
@@ -144,6 +148,22 @@ TEST_F(RaftTrouble, FoundsAClusterWhereThatWasInterrupted) {
   make();
   node->begin(founders(1));
   EXPECT_TRUE(adds_nonvoter("s2"));
+}
+
+TEST_F(RaftTrouble, SaltsEachLogAnew) {
+  std::set<std::string> headers;
+  for (int log = 0; log < 2; ++log) {
+    make();
+    node->begin(founders(1));
+    restart();
+    const auto file = std::filesystem::path{directory} / segment_name(1);
+    std::string header(kSegmentHeaderSize, '\0');
+    ASSERT_TRUE(std::ifstream{file}.read(header.data(), kSegmentHeaderSize));
+    headers.insert(header);
+    std::filesystem::remove(file);
+    std::filesystem::remove(file.parent_path() / "ballot");
+  }
+  EXPECT_EQ(headers.size(), 2U);
 }
 
 TEST_F(RaftTrouble, KeepsAndNamesASnapshotWithADamagedEnd) {
