@@ -140,11 +140,12 @@ Task<> Upkeep::stay_connected(std::string id) {
 Task<std::int32_t>
 Upkeep::converse(messages::Peering peering, std::string secret, std::string address, bool& heard) {
   GrpcChannel channel{server_.grpc(), target_of(peering, address)};
-  GrpcStream stream{
+  const auto shared = std::make_shared<GrpcStream>(
       channel,
       SY_GRPC_BIDIRECTIONAL,
       "/hashicorp.consul.internal.peerstream.PeerStreamService/StreamResources",
-      {kNoTimeout}};
+      GrpcCallOptions{kNoTimeout});
+  auto& stream = *shared;
   peerstream::Message message;
   auto& open = *message.mutable_open();
   open.set_peerid(peering.peerid());
@@ -162,7 +163,9 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   const auto refused = !heard && code == peerstream::kUnknown;
   if (!refused) stream.cancel();
   const auto limit =
-      server_.worker().at(Workers::Clock::now() + kStatusLimit, [&stream] { stream.cancel(); });
+      server_.worker().at(Workers::Clock::now() + kStatusLimit, [weak = std::weak_ptr{shared}] {
+        if (const auto still = weak.lock()) still->cancel();
+      });
   const auto end = co_await stream.ended();
   co_await server_.worker().turn();
   server_.worker().cancel(limit);

@@ -101,7 +101,8 @@ public:
     return alarm;
   }
 
-  /// The task is not begun any more.
+  /// The task is not begun, unless it was due already and only waits for a thread: it must not
+  /// count on anything that goes after this call.
   void cancel(const Alarm& alarm) {
     std::optional<Task> dropped; // may destroy what it holds: without the lock
     const std::lock_guard lock{mutex_};
