@@ -40,9 +40,9 @@ public:
     const auto left =
         heard && (code == kUnavailable || code == kUnknown || code == kFailedPrecondition);
     departures_ = lasted ? 0 : departures_ + (left ? 1 : 0);
-    // A server that is down says nothing of the others, until all are.
+    // A server that is down says nothing of the others, until all are, or eight.
     unreached_ = !heard && code == kUnavailable ? unreached_ + 1 : 0;
-    if (unreached_ % addresses != 0) return retry_delay(kFailedPrecondition, 1);
+    if (unreached_ % std::min(addresses, 8U) != 0) return retry_delay(kFailedPrecondition, 1);
     // One that has lasted was a good one: whatever ended it is new. So was one that the peer has
     // taken and then left, as for a swap or another leader.
     if (lasted || (left && departures_ <= kDeparturesMax)) failures_ = followers_ = 0;

@@ -39,6 +39,12 @@ TEST(Retries, WaitsLongOnlyWhenNoServerIsReached) {
     EXPECT_EQ(retries.after({kUnavailable}, 3), delay);
 }
 
+TEST(Retries, IsNotHurriedByThousandsOfAddresses) {
+  Retries retries;
+  for (int address = 1; address <= 8; ++address)
+    EXPECT_EQ(retries.after({kUnavailable}, 5000), address < 8 ? 8ms : 2000ms);
+}
+
 TEST(Retries, HoldsNoElectionAgainstTheNextFailure) {
   Retries retries;
   for (int round = 0; round < 5; ++round) {
