@@ -24,7 +24,7 @@ struct BegunCall::Call {
 BegunCall::BegunCall(
     const ControlCaller& caller, const char* function, std::function<sy_status(sy_error*)> body)
     : call_{new Call{caller.plugin, function, caller.limit, std::move(body)}} {
-  caller.control.begin(caller.limit, [call = call_] {
+  const auto begun = caller.control.begin(caller.limit, [call = call_] {
     const BoundaryCrossed crossed{call->function, call->plugin.c_str()};
     call->status = at_boundary(&call->error, [&] {
       const auto status = call->body(&call->error);
@@ -33,6 +33,10 @@ BegunCall::BegunCall(
     });
     call->ended = true;
   });
+  if (begun) return;
+  call_->status = fail(&call_->error, SY_LIMIT, "the system gives no thread to call it on");
+  call_->returned = true;
+  call_->ended = true;
 }
 
 bool BegunCall::has_ended() const noexcept {

@@ -5,9 +5,11 @@
 
 #include <boost/assert.hpp>
 
+#include <algorithm>
 #include <condition_variable>
 #include <mutex>
 #include <pthread.h>
+#include <system_error>
 #include <utility>
 
 namespace switchyard::host {
@@ -15,6 +17,8 @@ namespace switchyard::host {
 namespace {
 
 constexpr std::chrono::seconds kEndLimit{10};
+constexpr std::chrono::milliseconds kSlice{
+    100}; ///< who wakes later than by this has not been running
 
 } // namespace
 
@@ -42,18 +46,30 @@ struct ControlThread::Desk {
 ControlThread::ControlThread() = default;
 
 ControlThread::~ControlThread() {
-  static_cast<void>(renew(kEndLimit));
+  settle();
+  if (desk_) end(kEndLimit);
 }
 
-void ControlThread::begin(std::chrono::milliseconds limit, std::function<void()> work) {
-  if (!desk_) {
-    desk_ = std::make_shared<Desk>();
+/// Not joinable when the system gives none.
+std::thread ControlThread::start(std::shared_ptr<Desk> desk) {
+  try {
     const SignalsBlocked blocked;
-    thread_ = std::thread{[desk = desk_] {
+    return std::thread{[desk = std::move(desk)] {
       pthread_setname_np(pthread_self(), "control");
       const SignalStack for_crashes;
       desk->serve();
     }};
+  } catch (const std::system_error&) {
+    return {};
+  }
+}
+
+bool ControlThread::begin(std::chrono::milliseconds limit, std::function<void()> work) {
+  if (!desk_) {
+    auto desk = std::make_shared<Desk>();
+    thread_ = start(desk);
+    if (!thread_.joinable()) return false;
+    desk_ = std::move(desk);
   }
   BOOST_ASSERT(thread_.get_id() != std::this_thread::get_id());
 
@@ -62,6 +78,7 @@ void ControlThread::begin(std::chrono::milliseconds limit, std::function<void()>
   BOOST_ASSERT(!desk_->work);
   desk_->work = std::move(work);
   desk_->changed.notify_all();
+  return true;
 }
 
 bool ControlThread::done_by(std::chrono::steady_clock::time_point time) {
@@ -77,7 +94,13 @@ bool ControlThread::idle() {
 }
 
 bool ControlThread::settle() {
-  if (done_by(due_)) return true;
+  for (;;) {
+    const auto until = std::min(due_, std::chrono::steady_clock::now() + kSlice);
+    if (done_by(until)) return true;
+    const auto now = std::chrono::steady_clock::now();
+    if (now - until > kSlice) due_ = std::max(due_ + (now - until), now + kSlice);
+    if (now >= due_) break;
+  }
   {
     const std::lock_guard lock{desk_->mutex};
     desk_->leave = true;
@@ -92,6 +115,16 @@ bool ControlThread::settle() {
 bool ControlThread::renew(std::chrono::milliseconds limit) {
   settle();
   if (!desk_) return true;
+  auto desk = std::make_shared<Desk>();
+  auto next = start(desk);
+  if (!next.joinable()) return true;
+  const auto ended = end(limit);
+  desk_ = std::move(desk);
+  thread_ = std::move(next);
+  return ended;
+}
+
+bool ControlThread::end(std::chrono::milliseconds limit) {
   {
     const std::lock_guard lock{desk_->mutex};
     desk_->leave = true;

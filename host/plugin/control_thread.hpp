@@ -20,18 +20,19 @@ public:
   ControlThread& operator=(const ControlThread&) = delete;
 
   /// Begins `work` on the thread, which is idle(). It may still run after `limit`, so it owns all
-  /// that it uses. Not from the thread itself.
-  void begin(std::chrono::milliseconds limit, std::function<void()> work);
+  /// that it uses. Not from the thread itself. False: the system gives no thread.
+  [[nodiscard]] bool begin(std::chrono::milliseconds limit, std::function<void()> work);
 
-  /// Waits for what has been begun, for the rest of its limit. False: it is given up.
+  /// Waits for what has been begun, for the rest of its limit, in which a time that the whole
+  /// process has stood still does not count. False: it is given up.
   bool settle();
 
   /// Whether nothing runs that is still within its limit. What is beyond it is given up.
   [[nodiscard]] bool idle();
 
-  /// Ends the thread, and with it everything thread_local that plugins have left on it; the next
-  /// begin() starts another. False: a destructor of theirs still runs after `limit`, and the thread
-  /// is left behind.
+  /// Ends the thread, and with it everything thread_local that plugins have left on it, and starts
+  /// another; where the system gives none, this one stays. False: a destructor of theirs still runs
+  /// after `limit`, and the thread is left behind.
   [[nodiscard]] bool renew(std::chrono::milliseconds limit);
 
   /// Threads that were given up or left behind.
@@ -40,6 +41,8 @@ public:
 private:
   struct Desk;
 
+  [[nodiscard]] static std::thread start(std::shared_ptr<Desk> desk);
+  bool end(std::chrono::milliseconds limit);
   bool done_by(std::chrono::steady_clock::time_point time);
 
   std::shared_ptr<Desk> desk_; ///< null: no thread

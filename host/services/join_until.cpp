@@ -1,29 +1,26 @@
 #include <host/services/join_until.hpp>
-#include <host/services/signals_blocked.hpp>
 
-#include <future>
+#include <algorithm>
 #include <memory>
-#include <utility>
+#include <pthread.h>
 
 namespace switchyard::host {
 
+// A join has no limit, and another thread to make it may not be had. Of those that have one,
+// pthread_timedjoin_np goes by the wall clock and the thread sanitizer does not know the other.
 bool join_until(std::thread thread, std::chrono::steady_clock::time_point deadline) {
-  // A join has no limit; its thread has ended only when what is thread_local has, too.
-  const auto ended = std::make_shared<std::promise<void>>();
-  std::thread joiner;
-  {
-    const SignalsBlocked blocked;
-    joiner = std::thread{[ended, thread = std::move(thread)]() mutable {
-      thread.join();
-      ended->set_value();
-    }};
+  constexpr std::chrono::microseconds kPauseMax{10'000};
+  std::chrono::microseconds pause{50};
+  while (::pthread_tryjoin_np(thread.native_handle(), nullptr) != 0) {
+    if (std::chrono::steady_clock::now() >= deadline) {
+      thread.detach();
+      return false;
+    }
+    std::this_thread::sleep_for(pause);
+    pause = std::min(2 * pause, kPauseMax);
   }
-  if (ended->get_future().wait_until(deadline) == std::future_status::ready) {
-    joiner.join();
-    return true;
-  }
-  joiner.detach();
-  return false;
+  std::construct_at(&thread); // which does not know that it has been joined
+  return true;
 }
 
 } // namespace switchyard::host

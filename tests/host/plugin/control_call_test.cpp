@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <latch>
+#include <optional>
 #include <pthread.h>
 #include <signal.h>
 #include <stdexcept>
@@ -15,8 +16,41 @@ namespace {
 using namespace std::chrono_literals;
 
 bool run(ControlThread& control, std::chrono::milliseconds limit, std::function<void()> work) {
-  control.begin(limit, std::move(work));
-  return control.settle();
+  return control.begin(limit, std::move(work)) && control.settle();
+}
+
+/// No thread can be started: there is no room for its stack.
+class NoThreads {
+public:
+  NoThreads() {
+    pthread_getattr_default_np(&before_);
+    pthread_attr_t huge;
+    pthread_attr_init(&huge);
+    pthread_attr_setstacksize(&huge, std::size_t{1} << 60);
+    pthread_setattr_default_np(&huge);
+    pthread_attr_destroy(&huge);
+  }
+
+  ~NoThreads() {
+    pthread_setattr_default_np(&before_);
+    pthread_attr_destroy(&before_);
+  }
+
+private:
+  pthread_attr_t before_{};
+};
+
+TEST(ControlThread, GoesOnAndEndsWhereNoOtherThreadIsToBeHad) {
+  std::optional<ControlThread> control{std::in_place};
+  ASSERT_TRUE(run(*control, 60s, [] {}));
+  const NoThreads none;
+  EXPECT_TRUE(control->renew(60s));
+  EXPECT_TRUE(run(*control, 60s, [] {}));
+  control.emplace();
+  const auto called = control_call(*control, 60s, "one", "stop()", [](sy_error*) { return SY_OK; });
+  ASSERT_FALSE(called);
+  EXPECT_EQ(
+      called.error().text, "plugin one: stop() failed: the system gives no thread to call it on");
 }
 
 TEST(ControlThread, IsOneThreadForAllCalls) {
