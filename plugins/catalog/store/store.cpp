@@ -109,6 +109,7 @@ options_of(std::shared_ptr<rocksdb::EventListener> listener, Store::Complain com
   options.arena_block_size = 256U << 10; // what an idle one takes
   options.max_open_files = kOpenFilesMax;
   options.max_background_jobs = 2;
+  options.max_file_opening_threads = 1; // of 16, one that cannot be started ends the process
   options.info_log = std::make_shared<Complaints>(std::move(complain));
   options.listeners.push_back(std::move(listener));
   options.row_cache = rocksdb::NewLRUCache(kRowCacheBytes);
