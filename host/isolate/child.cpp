@@ -321,9 +321,15 @@ void run_isolated() {
     leave(EXIT_FAILURE);
   }
   if (request->plugin.trial) give_way_to_the_server();
-  // It is left as it is, with its loops: the end of the process ends all of it.
-  auto& process = *new Process{*std::move(request), Channel{FileDescriptor{kIsolatedControl}}};
-  process.run();
+  try {
+    // It is left as it is, with its loops: the end of the process ends all of it.
+    auto& process = *new Process{*std::move(request), Channel{FileDescriptor{kIsolatedControl}}};
+    process.run();
+  } catch (const std::system_error& refused) { // an abort would be the plugin's for who reads it
+    std::fprintf(
+        stderr, "the system gives its process no thread or descriptor: %s\n", refused.what());
+    leave(EXIT_FAILURE);
+  }
   leave(EXIT_SUCCESS);
 }
 

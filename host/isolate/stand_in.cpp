@@ -404,7 +404,11 @@ void StandIn::restart() {
   }
   if (answer.status != SY_OK) {
     if (process_.running()) bury(answer.text);
-    if (!restart_at_) restart_at_ = Clock::now() + backoff_.after({}); // there was no process
+    if (restart_at_) return;
+    restart_at_ = Clock::now() + backoff_.after({}); // there was no process
+    log(SY_LOG_ERROR, "process not started again reason=\"" + answer.text + '"');
+    const std::lock_guard lock{mutex_};
+    standing_.last_end = answer.text;
     return;
   }
   std::uint64_t restarts = 0;

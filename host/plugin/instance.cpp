@@ -338,6 +338,12 @@ OrRefusal<void> Instance::verify() {
   s.state = PluginState::Staged;
 
   const MappedFile copy{*s.file};
+  if (copy.error() != 0) {
+    const auto why = std::generic_category().message(copy.error());
+    const auto unreadable = refuse(FileUnreadable, s.config.name, {s.file->path(), why});
+    s.file.reset();
+    return s.failed(unreadable);
+  }
   const auto trusted = judge_trust(
       s.config.name,
       {s.path, copy.bytes(), s.file->sha256(), s.file->signature()},

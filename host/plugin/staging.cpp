@@ -248,8 +248,14 @@ StagedFile::name(std::string_view id, std::string_view version, std::uint32_t ge
 
 MappedFile::MappedFile(const StagedFile& file) {
   const FileDescriptor opened{::open(file.path().c_str(), O_RDONLY | O_CLOEXEC)};
-  auto* bytes = ::mmap(nullptr, file.size(), PROT_READ, MAP_PRIVATE, opened.get(), 0);
-  if (bytes != MAP_FAILED) bytes_ = {static_cast<const std::byte*>(bytes), file.size()};
+  auto* bytes = opened.open()
+                    ? ::mmap(nullptr, file.size(), PROT_READ, MAP_PRIVATE, opened.get(), 0)
+                    : MAP_FAILED;
+  if (bytes != MAP_FAILED) {
+    bytes_ = {static_cast<const std::byte*>(bytes), file.size()};
+  } else if (file.size() != 0) {
+    error_ = errno;
+  }
 }
 
 MappedFile::~MappedFile() {

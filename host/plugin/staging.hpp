@@ -69,8 +69,12 @@ public:
   /// Empty when it could not be mapped.
   [[nodiscard]] std::span<const std::byte> bytes() const noexcept { return bytes_; }
 
+  /// Why not, as errno; 0 also for a file that is empty.
+  [[nodiscard]] int error() const noexcept { return error_; }
+
 private:
   std::span<const std::byte> bytes_;
+  int error_ = 0;
 };
 
 /// Where the file of a plugin is, as the operator named it.

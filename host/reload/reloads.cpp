@@ -264,7 +264,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
     if (serving.state() != PluginState::Serving) {
       warnings_.push_back(
           "plugin " + wanted.name + " does not serve; \"switchyard plugin swap " + wanted.name +
-          "\" tries it again");
+          "\" tries it again, or says why it takes a restart");
       return std::nullopt;
     }
     const auto found = sha256_of(source_of(next_.host, wanted));
