@@ -31,7 +31,7 @@ struct Router::Forward {
   Here here;
   const sy_netrpc_call* id;
   bool hurried; ///< it does not wait for anything new
-  std::uint64_t term;
+  Call::Clock::time_point sent;
   Outstanding::Token token;
 };
 
@@ -108,7 +108,8 @@ std::vector<Workers::Task> Router::take_held() {
 void Router::forward(CallPointer call, Terms terms, Here here, const std::string& address) {
   const auto client = client_.lease();
   if (!client) return again(std::move(call), std::move(terms), std::move(here));
-  const auto term = leadership_.leader().term;
+  const auto sent = Call::Clock::now();
+  call->forwarded(sent);
   const std::lock_guard lock{mutex_}; // before it is noted it cannot be answered, or cancelled
   const bool hurried = call->hurried();
   auto forward = std::make_unique<Forward>(Forward{
@@ -118,7 +119,7 @@ void Router::forward(CallPointer call, Terms terms, Here here, const std::string
       std::move(here),
       call->id(),
       hurried,
-      term,
+      sent,
       outstanding_.begin()});
   sy_netrpc_request request{};
   request.struct_size = sizeof request;
@@ -161,9 +162,11 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
   const bool no_leader = text.find(kNoLeader) != std::string_view::npos;
   if (status == SY_OK && text.empty()) return call.reply(view(reply));
   const bool not_sent = status == SY_REFUSED; // nobody listens where the leader was
-  const bool broken_off = status != SY_OK && !not_sent && forward->terms.read;
-  if (broken_off) call.hold_anew_once(forward->term);
-  if (no_leader || not_sent || broken_off) {
+  if (no_leader || not_sent || (status != SY_OK && forward->terms.read)) {
+    // A blocking query may have been held in another election, minutes ago.
+    const auto now = Call::Clock::now();
+    if (now - forward->sent > self.hold_ && now - call.first_forwarded() < forward->terms.patience)
+      call.hold_anew();
     return self.again(forward->call, std::move(forward->terms), std::move(forward->here));
   }
   call.fail(std::string{kHop}.append(status == SY_OK ? text : "EOF"));

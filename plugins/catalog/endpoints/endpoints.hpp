@@ -102,6 +102,7 @@ public:
 
   void look(std::string_view method, Anywhere<Request> answer) {
     add<Request>(method, [this, answer](CallPointer call, Request request) {
+      if (request.min_query_index != 0) server_.queries().announce(call);
       Terms terms{
           .datacenter = request.datacenter,
           .read = true,

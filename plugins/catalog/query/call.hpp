@@ -2,10 +2,10 @@
 
 #include <switchyard/netrpc/endpoints.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -78,11 +78,10 @@ public:
   /// What it has waited before does not count any more.
   void hold_anew() { held_until_.reset(); }
 
-  /// The same, once for the leader of each term that it has been with: a blocking query may have
-  /// been held in another election, minutes ago.
-  void hold_anew_once(std::uint64_t term) {
-    if (std::exchange(held_after_, term) != term) hold_anew();
-  }
+  /// It goes to another server now.
+  void forwarded(Clock::time_point now) { first_forwarded_ = std::min(first_forwarded_, now); }
+
+  [[nodiscard]] Clock::time_point first_forwarded() const noexcept { return first_forwarded_; }
 
 private:
   std::optional<NetrpcCall> take() { return std::exchange(answer_, std::nullopt); }
@@ -91,7 +90,7 @@ private:
   std::string method_;
   std::vector<std::byte> body_;
   std::optional<Clock::time_point> held_until_;
-  std::uint64_t held_after_ = 0; ///< a term
+  Clock::time_point first_forwarded_ = Clock::time_point::max();
   std::atomic<bool> hurried_ = false;
 };
 
