@@ -106,7 +106,8 @@ std::optional<std::uint32_t> salt_of(std::span<const std::byte> bytes, std::uint
   if (bytes.size() < kSegmentHeaderSize) return std::nullopt;
   const auto salt =
       boost::endian::load_little_u32(reinterpret_cast<const unsigned char*>(&bytes[kSaltAt]));
-  if (!std::ranges::equal(bytes.first(kSegmentHeaderSize), segment_header(number, salt)))
+  const auto header = segment_header(number, salt);
+  if (!std::ranges::equal(bytes.first(kGuardAt), std::span{header}.first(kGuardAt)))
     return std::nullopt;
   return salt;
 }
