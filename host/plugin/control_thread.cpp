@@ -17,6 +17,7 @@ namespace switchyard::host {
 namespace {
 
 constexpr std::chrono::seconds kEndLimit{10};
+constexpr int kPausesMax = 16; ///< in one call
 constexpr std::chrono::milliseconds kSlice{
     100}; ///< who wakes later than by this has not been running
 
@@ -94,11 +95,13 @@ bool ControlThread::idle() {
 }
 
 bool ControlThread::settle() {
-  for (;;) {
-    const auto until = std::min(due_, std::chrono::steady_clock::now() + kSlice);
+  auto now = std::chrono::steady_clock::now();
+  for (int pauses = 0;;) {
+    const auto until = std::clamp(due_, now, now + kSlice);
     if (done_by(until)) return true;
-    const auto now = std::chrono::steady_clock::now();
-    if (now - until > kSlice) due_ = std::max(due_ + (now - until), now + kSlice);
+    now = std::chrono::steady_clock::now();
+    if (now - until > kSlice && ++pauses <= kPausesMax)
+      due_ = std::max(due_ + (now - until), now + kSlice);
     if (now >= due_) break;
   }
   {
