@@ -78,6 +78,10 @@ std::optional<Examined> examine_file(const PluginCheck& trial, CaseResult& resul
     return std::nullopt;
   }
   const MappedFile file{*staged};
+  if (file.error() != 0) {
+    result.find(path + " cannot be read: " + std::generic_category().message(file.error()));
+    return std::nullopt;
+  }
   auto verified = verify_plugin(name, path, file.bytes(), trial.isolation);
   if (!verified) {
     result.find(without_name(verified.error(), name));

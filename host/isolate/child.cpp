@@ -31,6 +31,7 @@
 #include <memory>
 #include <optional>
 #include <poll.h>
+#include <stdexcept>
 #include <string>
 #include <unistd.h>
 #include <utility>
@@ -51,6 +52,17 @@ constexpr std::chrono::seconds kLeftoversLimit{1};
 [[noreturn]] void leave(int code) {
   std::fflush(nullptr);
   ::_exit(code); // the plugin's destructors are none of our business
+}
+
+/// Does what needs threads or descriptors, or leaves: an abort would be held against the plugin.
+void of_the_system(const std::function<void()>& step) {
+  try {
+    step();
+  } catch (const std::runtime_error& refused) { // the standard's system_error, and Boost's
+    std::fprintf(
+        stderr, "the system does not give its process what it needs: %s\n", refused.what());
+    leave(EXIT_FAILURE);
+  }
 }
 
 /// The process: the plugin and its services, and what the host asks of it. Its functions are called
@@ -80,7 +92,7 @@ public:
 
   /// Does what it is told until it is to stop, or nobody is there to tell it.
   void run() {
-    open_lanes();
+    of_the_system([this] { open_lanes(); });
     for (;;) {
       const auto call = next();
       const auto* told = std::get_if<Call>(&call.message);
@@ -178,7 +190,7 @@ private:
     }
     for (const auto& loop : loops_) {
       loop->tls = *contexts;
-      loop->loop.start();
+      of_the_system([&] { loop->loop.start(); });
     }
     // The host puts the plugin's name in front.
     auto library = Library::open({}, path, staged, verified.platform);
@@ -321,15 +333,12 @@ void run_isolated() {
     leave(EXIT_FAILURE);
   }
   if (request->plugin.trial) give_way_to_the_server();
-  try {
-    // It is left as it is, with its loops: the end of the process ends all of it.
-    auto& process = *new Process{*std::move(request), Channel{FileDescriptor{kIsolatedControl}}};
-    process.run();
-  } catch (const std::system_error& refused) { // an abort would be the plugin's for who reads it
-    std::fprintf(
-        stderr, "the system gives its process no thread or descriptor: %s\n", refused.what());
-    leave(EXIT_FAILURE);
-  }
+  // It is left as it is, with its loops: the end of the process ends all of it.
+  Process* process = nullptr;
+  of_the_system([&] {
+    process = new Process{*std::move(request), Channel{FileDescriptor{kIsolatedControl}}};
+  });
+  process->run();
   leave(EXIT_SUCCESS);
 }
 

@@ -16,8 +16,8 @@ namespace switchyard::host {
 
 /// Calls `body` on the control thread for at most `limit`; `function` ("init()") is what a sentence
 /// calls it. Every way in which it can go wrong becomes a refusal: CallFailed with what it says in
-/// the error it gets, CallThrew, CallHung. After CallHung it still runs, so `body` owns what it
-/// uses.
+/// the error it gets or for lack of a thread, CallThrew, CallHung. After CallHung it still runs, so
+/// `body` owns what it uses.
 [[nodiscard]] OrRefusal<void> control_call(
     ControlThread& control,
     std::chrono::milliseconds limit,

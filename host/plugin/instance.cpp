@@ -340,9 +340,8 @@ OrRefusal<void> Instance::verify() {
   const MappedFile copy{*s.file};
   if (copy.error() != 0) {
     const auto why = std::generic_category().message(copy.error());
-    const auto unreadable = refuse(FileUnreadable, s.config.name, {s.file->path(), why});
     s.file.reset();
-    return s.failed(unreadable);
+    return s.failed(refuse(FileUnreadable, s.config.name, {s.path, why}));
   }
   const auto trusted = judge_trust(
       s.config.name,

@@ -30,7 +30,7 @@ struct StagedPlugin {
 struct IsolatedStanding {
   pid_t process = 0;          ///< 0: there is none now
   std::uint64_t restarts = 0; ///< since it was active
-  std::string last_end;       ///< how the last one ended by itself, a clause; empty: none has
+  std::string last_end;       ///< how the last one ended, or why none starts; empty: none has ended
   bool serves = false;        ///< there is one, and it has been activated
 };
 
