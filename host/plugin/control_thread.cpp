@@ -17,9 +17,10 @@ namespace switchyard::host {
 namespace {
 
 constexpr std::chrono::seconds kEndLimit{10};
-constexpr int kPausesMax = 16; ///< in one call
-constexpr std::chrono::milliseconds kSlice{
-    100}; ///< who wakes later than by this has not been running
+
+/// Who wakes later than by this has not been running; a call is granted so many of those pauses.
+constexpr std::chrono::milliseconds kSlice{100};
+constexpr int kPausesMax = 16;
 
 } // namespace
 

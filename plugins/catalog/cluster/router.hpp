@@ -64,8 +64,8 @@ public:
   /// Decides now about all that are held: there is a leader.
   void resume();
 
-  /// Reads that wait at any other server than the leader ask again: one that
-  /// has lost the lead may be frozen, and its connection takes a minute to tell.
+  /// Reads that wait at any other server than the leader ask again: one that has lost the lead
+  /// may be frozen, and its connection takes a minute to tell.
   void follow();
 
   /// A call that waits for another server is to end soon: a read whose caller is still there asks
