@@ -4,7 +4,7 @@
 
 help:
 	@echo 'make run        build and serve plugins.toml on 127.0.0.1:8300'
-	@echo 'make test       units, the server under foreign programs, fuzz targets (25 minutes the first time)'
+	@echo 'make test       units, the server under foreign programs, fuzz targets (up to half an hour the first time)'
 	@echo 'make test-more  the rest of what CI runs: clusters under faults, and the sanitizers'
 	@echo 'make build      build/release/bin/switchyard and build/release/lib/switchyard/*.so'
 	@echo 'make package    Debian packages of the server and of the SDK, in build/release/package'
