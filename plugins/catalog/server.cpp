@@ -60,10 +60,10 @@ RaftOutcome not_begun(sy_status status) {
   return {status == SY_CANCELLED ? sy_status{SY_AGAIN} : status, 0, {}, {}};
 }
 
-/// Why a command has come to nothing, or to nobody knows what. The first is hashicorp/raft's.
+/// Why a command has come to nothing, or to nobody knows what.
 std::string_view sentence(sy_status status) {
   switch (status) {
-  case SY_RAFT_UNKNOWN: return "leadership lost while committing log";
+  case SY_RAFT_UNKNOWN: return kLeadershipLost;
   case SY_TIMED_OUT: return "timed out before the command was applied";
   case SY_LIMIT: return "too many commands are under way, or this one is too large";
   default: return "the replicated log is not available";

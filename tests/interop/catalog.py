@@ -97,7 +97,7 @@ class Catalog(Clustered):
         _, at = self.speaker(members[0]).call("Status.Leader", pack({}))
         return next(member for member in members if member.at == at.decode())
 
-    def test_reads_do_not_wait_for_a_frozen_leader(self):
+    def passed_to_a_frozen_leader(self, method, request):
         members = self.cluster(3)
         leader = self.leader_of(members)
         follower = next(member for member in members if member is not leader)
@@ -105,9 +105,17 @@ class Catalog(Clustered):
         until(lambda: speaker.call("KVS.Get", pack({"Key": "any"}))[0] == "", "a connection to the leader")
         leader.server.signal(signal.SIGSTOP)
         begin = time.monotonic()
-        error, answer = speaker.call("KVS.Get", pack({"Key": "any"}))
-        self.assertEqual((error, answer["KnownLeader"]), ("", True))
+        outcome = speaker.call(method, pack(request))
         self.assertLess(time.monotonic() - begin, 30)  # when yamux would first ask whether it lives
+        return outcome
+
+    def test_reads_do_not_wait_for_a_frozen_leader(self):
+        error, answer = self.passed_to_a_frozen_leader("KVS.Get", {"Key": "any"})
+        self.assertEqual((error, answer["KnownLeader"]), ("", True))
+
+    def test_writes_do_not_either_nor_go_to_the_next(self):
+        error, _ = self.passed_to_a_frozen_leader("KVS.Apply", {"Op": "set", "DirEnt": {"Key": "any"}})
+        self.assertEqual(error, "rpc error making call: leadership lost while committing log")
 
     def test_a_follower_says_how_long_ago_it_has_heard_of_a_leader(self):
         members = self.cluster(3)

@@ -9,6 +9,9 @@ namespace {
 
 constexpr std::string_view kHop = "rpc error making call: ";
 
+// For a server that has lost the lead to tell what has come of a write, as one that lives does.
+constexpr std::chrono::seconds kLastWord{2};
+
 /// Up to a sixteenth of how long calls are held, so that not all come back at once.
 std::chrono::nanoseconds pause(std::chrono::nanoseconds hold) {
   thread_local std::minstd_rand generator{std::random_device{}()};
@@ -67,9 +70,8 @@ void Router::route(CallPointer call, Terms terms, Here here) {
   if (!is_local(terms)) return call->fail(kNoPath);
   if (mends_cluster(*call) && leadership_.leader().here) return here(std::move(call));
   if (const auto leader = other_leader(); !leader.empty()) {
-    const bool read = terms.read;
     forward(std::move(call), std::move(terms), std::move(here), leader);
-    if (read && other_leader() != leader) follow(); // which has not seen it yet
+    if (other_leader() != leader) follow(); // which has not seen it yet
     return;
   }
   again(std::move(call), std::move(terms), std::move(here));
@@ -149,7 +151,8 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
   const bool recalled = noted && noted.mapped().recalled && !noted.mapped().cancelled;
   auto& call = *forward->call;
   if (status == SY_CANCELLED) {
-    if (!forward->terms.read) return call.abandon();
+    if (!forward->terms.read)
+      return recalled ? call.fail(std::string{kHop}.append(kLeadershipLost)) : call.abandon();
     if (self.ended_ || (forward->hurried && !recalled) || !call.awaited()) return;
     if (!recalled) call.hurry();
     call.hold_anew();
@@ -188,11 +191,20 @@ void Router::follow() {
   const std::lock_guard lock{mutex_};
   const auto client = client_.lease();
   if (!client) return;
+  const auto now = Call::Clock::now();
+  bool waits = false;
   for (auto& [_, forwarded] : forwarded_) {
-    if (!forwarded.read || forwarded.address == leader) continue;
-    forwarded.recalled = true;
-    client->cancel(client.provider(), forwarded.invocation);
+    if (forwarded.address == leader) {
+      forwarded.deposed.reset();
+    } else if (forwarded.read || now - forwarded.deposed.value_or(now) >= kLastWord) {
+      forwarded.recalled = true;
+      client->cancel(client.provider(), forwarded.invocation);
+    } else if (!forwarded.deposed) {
+      forwarded.deposed = now;
+      waits = true;
+    }
   }
+  if (waits) workers_.at(now + kLastWord, [this] { follow(); });
 }
 
 void Router::cancel_all() {

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -64,8 +65,8 @@ public:
   /// Decides now about all that are held: there is a leader.
   void resume();
 
-  /// Reads that wait at any other server than the leader ask again: one that has lost the lead
-  /// may be frozen, and its connection takes a minute to tell.
+  /// Reads that wait at any other server than the leader ask again, and writes soon fail: one that
+  /// has lost the lead may be frozen, and its connection takes a minute to tell.
   void follow();
 
   /// A call that waits for another server is to end soon: a read whose caller is still there asks
@@ -98,7 +99,9 @@ private:
     bool read;
     std::string address;
     bool cancelled = false;
-    bool recalled = false; ///< by follow(), and it is to wait on
+    bool recalled = false; ///< by follow(); a read is to wait on
+    /// Since when follow() knows that another server leads.
+    std::optional<Call::Clock::time_point> deposed{};
   };
 
   std::map<const sy_netrpc_call*, Forwarded> forwarded_;

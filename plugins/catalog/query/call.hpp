@@ -21,6 +21,9 @@ namespace switchyard::catalog {
 /// 1.8.7.
 inline constexpr std::string_view kNoLeader = "No cluster leader";
 
+/// Nobody knows whether the write will happen. Source: hashicorp/raft's ErrLeadershipLost.
+inline constexpr std::string_view kLeadershipLost = "leadership lost while committing log";
+
 /// The datacenter asked for is not this one. Source: as above.
 inline constexpr std::string_view kNoPath = "No path to datacenter";
 
