@@ -25,6 +25,8 @@ ExitCode check(const Target& target) {
       wrong.problems.push_back({config->tls->place.line, "", tls.error()});
     } else if (auto outdated = (*tls)->outdated(std::time(nullptr)); !outdated.empty()) {
       warnings.emplace_back(std::move(outdated));
+    } else if (auto untrusted = (*tls)->untrusted(); !untrusted.empty()) {
+      warnings.emplace_back(std::move(untrusted));
     }
   }
   if (!wrong.problems.empty()) return report(target.output, wrong);

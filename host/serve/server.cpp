@@ -146,6 +146,8 @@ std::vector<std::string> Server::start() {
 
   if (const auto outdated = prepared->tls->outdated(std::time(nullptr)); !outdated.empty())
     log_.component("tls")->warn("clients will refuse this server why=\"{}\"", outdated);
+  if (const auto untrusted = prepared->tls->untrusted(); !untrusted.empty())
+    log_.component("tls")->warn("{}", untrusted);
   server_names_.reserve(
       [tls = prepared->tls](const std::string& name) { return tls->covers(name); });
   for (const auto& stages : loops_) {
@@ -204,6 +206,17 @@ std::vector<std::string> Server::judge(
         next.file + ':' + std::to_string(next.tls->place.line) + ": " + made->tls->outdated(now));
   }
   const auto dials_tls = [](const Config& of) { return of.tls && of.tls->verify_outgoing; };
+  if (const auto untrusted = made->tls->untrusted(); !untrusted.empty()) {
+    // It would cut a server off from its cluster, and only when a connection is next made.
+    auto& where = dials_tls(config_) && in_use_.tls->untrusted().empty() ? problems : warnings;
+    where.push_back(next.file + ':' + std::to_string(next.tls->place.line) + ": " + untrusted);
+  }
+  for (const auto& name : in_use_.tls->names()) {
+    if (made->tls->covers(name)) continue;
+    warnings.push_back(
+        "tls.certificate is no longer one for " + name +
+        ": who expects that name will refuse this server");
+  }
   if (dials_tls(next) && !dials_tls(config_)) {
     warnings.emplace_back(
         "tls.verify_outgoing holds for new connections; those that are open stay in clear until "

@@ -211,6 +211,7 @@ boost::system::result<std::shared_ptr<const TlsContexts>, std::string> TlsContex
     std::call_once(contexts->filled_, [&] { problem = contexts->fill(config); });
     if (!problem.empty()) return problem;
     contexts->has_certificate_ = !config->certificate.empty();
+    contexts->verify_outgoing_ = config->verify_outgoing;
     contexts->offers_native_ = !config->ca.empty() && !config->certificate.empty();
   }
   return std::shared_ptr<const TlsContexts>{contexts};
@@ -238,6 +239,43 @@ std::string TlsContexts::outdated(std::time_t now) const {
   const auto* ends = X509_get0_notAfter(own);
   if (X509_cmp_time(ends, &now) < 0) return said("ended", ends);
   return X509_cmp_time(begins, &now) > 0 ? said("begins only", begins) : std::string{};
+}
+
+std::string TlsContexts::untrusted() const {
+  if (!verify_outgoing_ || !has_certificate_) return {};
+  SSL_CTX* const own = client(true);
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(own, &chain);
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check{
+      X509_STORE_CTX_new(), &X509_STORE_CTX_free};
+  if (!check ||
+      X509_STORE_CTX_init(
+          check.get(), SSL_CTX_get_cert_store(own), SSL_CTX_get0_certificate(own), chain) != 1)
+    throw std::bad_alloc{};
+  X509_STORE_CTX_set_purpose(check.get(), X509_PURPOSE_SSL_SERVER);
+  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+  const bool trusted = X509_verify_cert(check.get()) == 1;
+  ERR_clear_error();
+  if (trusted) return {};
+  return std::string{"tls.certificate: servers that trust tls.ca will refuse it: "} +
+         X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()));
+}
+
+std::vector<std::string> TlsContexts::names() const {
+  std::vector<std::string> names;
+  if (!has_certificate_) return names;
+  const X509* const own = SSL_CTX_get0_certificate(server(ServerTls::Tagged));
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> all{
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(own, NID_subject_alt_name, nullptr, nullptr)),
+      &GENERAL_NAMES_free};
+  for (int at = 0; at < sk_GENERAL_NAME_num(all.get()); ++at) {
+    const GENERAL_NAME* name = sk_GENERAL_NAME_value(all.get(), at);
+    if (name->type != GEN_DNS) continue;
+    names.emplace_back(
+        reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName)),
+        static_cast<std::size_t>(ASN1_STRING_length(name->d.dNSName)));
+  }
+  return names;
 }
 
 ssl_ctx_st* TlsContexts::server(ServerTls kind) const {

@@ -89,6 +89,13 @@ public:
   /// A sentence when the certificate has ended, or not begun, at `now`; else empty.
   [[nodiscard]] std::string outdated(std::time_t now) const;
 
+  /// With tls.verify_outgoing, a sentence when servers that are set up like this one would refuse
+  /// its certificate, whatever the time and the name; else empty.
+  [[nodiscard]] std::string untrusted() const;
+
+  /// The DNS names of the certificate, as they stand in it.
+  [[nodiscard]] std::vector<std::string> names() const;
+
   /// A CA and a certificate are there: only then is native TLS told apart from tags.
   [[nodiscard]] bool offers_native() const noexcept { return offers_native_; }
 
@@ -113,6 +120,7 @@ private:
   mutable Context clients_[2];                        // without, with our certificate
   bool has_certificate_ = false;
   bool offers_native_ = false;
+  bool verify_outgoing_ = false;
 };
 
 } // namespace switchyard::host

@@ -198,6 +198,22 @@ class Reload(unittest.TestCase):
         wire.ping(self.encrypted(), opening=bytes([RPC]))
         self.assertIn("the certificate ended on", command("check", "--config", self.server.file))  # clients refuse it, yet it serves
 
+    def test_one_that_other_servers_would_refuse_is_refused(self):
+        self.server.file.write_text(self.server.file.read_text().replace("[tls]\n", "[tls]\nverify_outgoing = true\n"))
+        self.hang_up("certificates reloaded")
+        self.replace(*Authority(directory / "stranger", name="stranger").issue("strange"))
+        sentence = "servers that trust tls.ca will refuse it: unable to get local issuer certificate"
+        self.hang_up(f"not reloaded.*{sentence}")
+        wire.ping(self.encrypted(), opening=bytes([RPC]))
+        self.assertIn(sentence, command("check", "--config", self.server.file))
+
+    def test_a_name_that_is_lost_is_told(self):
+        agents = Authority(directory / "agents", names="DNS:client.dc1.consul,DNS:localhost")
+        self.replace(*agents.issue("agent"))  # nor is it of tls.ca, which who dials in clear may mean so
+        self.hang_up("certificates reloaded")
+        self.server.wait_for_line("no longer one for server.dc1.consul")
+        self.assertEqual([line for line in self.server.lines if "one for localhost" in line or "tls.ca" in line], [])
+
     def test_files_that_do_not_fit_change_nothing(self):
         for broken in ("certificate", "key", "ca"):
             with self.subTest(broken=broken):
