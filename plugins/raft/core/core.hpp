@@ -125,6 +125,9 @@ public:
   /// When a leader was last heard, or a vote given; before both, when the core was made.
   [[nodiscard]] Time last_contact() const noexcept { return last_contact_; }
 
+  /// Puts the last_contact() of the core before this one in the place of when this was made.
+  void inherit_last_contact(Time contact) noexcept { last_contact_ = contact; }
+
   [[nodiscard]] const Ballot& ballot() const noexcept { return ballot_; }
 
   [[nodiscard]] const TermRuns& log() const noexcept { return log_; }

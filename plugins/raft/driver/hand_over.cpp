@@ -36,7 +36,8 @@ std::string encode(const HandOver& handed) {
       {"snapshot_index", handed.snapshot_index},
       {"commit_index", handed.commit_index},
       {"leads", handed.leads},
-      {"machine_error", handed.machine_error}});
+      {"machine_error", handed.machine_error},
+      {"silence", handed.silence}});
 }
 
 HandOver decode_hand_over(std::span<const std::byte> text) {
@@ -59,7 +60,8 @@ HandOver decode_hand_over(std::span<const std::byte> text) {
       read<std::uint64_t>(object, "snapshot_index"),
       read<std::uint64_t>(object, "commit_index"),
       read<bool>(object, "leads"),
-      read<std::string>(object, "machine_error")};
+      read<std::string>(object, "machine_error"),
+      object.contains("silence") ? read<std::uint64_t>(object, "silence") : 0};
   if (handed.last_term > handed.ballot.term || handed.snapshot_index > handed.commit_index ||
       handed.commit_index > handed.last_index) {
     refuse("its numbers contradict each other");

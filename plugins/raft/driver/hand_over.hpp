@@ -22,6 +22,7 @@ struct HandOver {
   std::uint64_t commit_index = 0;
   bool leads = false;        ///< nobody has taken the leadership over: try to have it again at once
   std::string machine_error; ///< why the state machine that is registered is given nothing more
+  std::uint64_t silence = 0; ///< sy_raft_state.last_contact; early versions do not tell it
 
   friend bool operator==(const HandOver&, const HandOver&) = default;
 };

@@ -309,6 +309,7 @@ private:
   [[nodiscard]] bool place_machine(std::unique_lock<std::mutex>& lock);
   void apply_some(std::unique_lock<std::mutex>& lock);
   void machine_failed(std::string text);
+  [[nodiscard]] std::uint64_t silence() const; ///< sy_raft_state.last_contact; under the lock
   void give_way();
   void tell_leadership(std::unique_lock<std::mutex>& lock);
   void machine_has(std::optional<std::uint64_t> applied, std::uint64_t restored);

@@ -82,6 +82,13 @@ void Node::durable(std::uint64_t index) {
   after_turn(effects);
 }
 
+std::uint64_t Node::silence() const {
+  if (core_->role() == Role::Leader) return 0;
+  auto contact = std::max(core_->last_contact(), led_until_);
+  if (!machine_error_.empty()) contact = std::min(contact, machine_failed_at_);
+  return static_cast<std::uint64_t>(std::chrono::nanoseconds{now() - contact}.count());
+}
+
 sy_status Node::state(sy_raft_tell tell, void* context) {
   sy_raft_state state{};
   raftwire::Configuration members;
@@ -101,12 +108,7 @@ sy_status Node::state(sy_raft_tell tell, void* context) {
     state.configuration_index = core_->configurations().latest_index();
     state.configuration_committed = state.configuration_index <= state.commit_index ? 1 : 0;
     state.machine = machine_ && machine_placed_ ? 1 : 0;
-    if (core_->role() != Role::Leader) {
-      auto contact = std::max(core_->last_contact(), led_until_);
-      if (!machine_error_.empty()) contact = std::min(contact, machine_failed_at_);
-      const std::chrono::nanoseconds silence = now() - contact;
-      state.last_contact = static_cast<std::uint64_t>(silence.count());
-    }
+    state.last_contact = silence();
   }
   std::vector<sy_raft_server> servers;
   for (const auto& server : members.servers) {

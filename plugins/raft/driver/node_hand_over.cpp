@@ -64,7 +64,8 @@ HandOver Node::quiet() {
       core_->snapshot().index,
       core_->commit_index(),
       led_,
-      machine_error_};
+      machine_error_,
+      silence()};
 }
 
 void Node::hush() {
@@ -125,7 +126,9 @@ void Node::take_over(const HandOver& handed, int lock) {
       refuse("its snapshot is older than entry " + std::to_string(handed.snapshot_index));
     }
     (machine_ ? machine_error_ : inherited_error_) = handed.machine_error;
-    machine_failed_at_ = now(); // or earlier, which the format does not say
+    const auto uptime = static_cast<std::uint64_t>(now().time_since_epoch().count());
+    machine_failed_at_ = now() - std::chrono::nanoseconds{std::min(handed.silence, uptime)};
+    core_->inherit_last_contact(machine_failed_at_);
     led_ = handed.leads;
   });
   if (std::exchange(led_, false)) campaign();

@@ -14,7 +14,15 @@ HandOver decode(std::string_view text) {
 
 TEST(RaftHandOver, IsReadAsItWasWritten) {
   const HandOver handed{
-      "s1", {7, std::string{"\xff\x00:1", 4}}, UINT64_MAX, 6, 3, 9, true, "entry 4: \"no\"\n\xfe"};
+      "s1",
+      {7, std::string{"\xff\x00:1", 4}},
+      UINT64_MAX,
+      6,
+      3,
+      9,
+      true,
+      "entry 4: \"no\"\n\xfe",
+      12};
   EXPECT_EQ(decode(encode(handed)), handed);
   EXPECT_EQ(decode(encode(HandOver{})), HandOver{});
 }

@@ -175,7 +175,7 @@ typedef struct sy_raft_state {
   const sy_raft_server* servers;    /* of the latest configuration */
   size_t server_count;
   /* Nanoseconds since this server has heard of a leader, has led or has begun, whichever was last;
-   * at least since its state machine has failed (or raft was swapped after that); 0 on the leader.
+   * at least since its state machine has failed; 0 on the leader. A swap of raft is no beginning.
    * Early providers of ABI 0.9 lack it: SY_HAS. */
   uint64_t last_contact;
 } sy_raft_state;
