@@ -72,6 +72,12 @@ class Mixed(ClusterTest):
             self.write(cluster, 10)
             self.check(cluster)
 
+    def test_ours_is_elected_by_servers_that_know_no_pre_vote(self):
+        patient = ["-heartbeat", "1h", "-election", "1h", "-lease", "1s"]  # they never stand
+        with Cluster(self.directory, [Go, Go, Go, Go, Ours], OURS, patient) as cluster:
+            self.assertIs(cluster.leader(), cluster.nodes[-1])
+            self.write(cluster, 10)
+
     def test_five_servers(self):
         """Three of theirs and two of ours: leaders die, one or two are cut off or stand still, each leads."""
         with self.cluster(Go, Go, Go, Ours, Ours) as cluster:

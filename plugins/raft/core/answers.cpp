@@ -159,6 +159,18 @@ void Core::failed(SendId id, Time now, std::string_view why) {
   }
 }
 
+/// So hashicorp/raft 1.1.2 takes a pre-vote. One that has named itself is believed at the second
+/// time in a row. To mistake another for it is to do without its pre-vote until it is next heard.
+void Core::closed(SendId id, Time now) {
+  const auto at = outstanding_.find(id);
+  BOOST_ASSERT(at != outstanding_.end());
+  if (!std::holds_alternative<PreVoteRequest>(at->second.message)) return failed(id, now);
+  const auto known = knows_pre_vote_.try_emplace(at->second.server, false).first;
+  if (!known->second) return answered(id, {}, raftwire::kUnexpectedCommand, now);
+  knows_pre_vote_.erase(known);
+  failed(id, now);
+}
+
 void Core::failed_all(Time now) {
   gate_.drop_sends();
   while (!outstanding_.empty())

@@ -70,6 +70,9 @@ public:
   /// `why` is a clause for operators, where one is known.
   void failed(SendId send, Time now, std::string_view why = {});
 
+  /// failed(), where the peer has closed a connection on which the request had been written.
+  void closed(SendId send, Time now);
+
   /// failed() for all that has no answer yet.
   void failed_all(Time now);
 
@@ -315,7 +318,8 @@ private:
   std::uint64_t election_term_ = 0;
   std::set<std::string> votes_;
   bool own_vote_counted_ = false;
-  std::set<std::string, std::less<>> new_form_; ///< servers that have sent their id
+  /// Of the servers that have shown it: by sending their id, or by closing on the question.
+  std::map<std::string, bool, std::less<>> knows_pre_vote_;
 
   std::map<SendId, Outstanding> outstanding_;
   SendId last_send_ = 0;

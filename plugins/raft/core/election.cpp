@@ -2,8 +2,6 @@
 
 #include <boost/assert.hpp>
 
-#include <algorithm>
-
 namespace switchyard::raft {
 
 using raftwire::PreVoteRequest;
@@ -64,6 +62,11 @@ void Core::begin_election(Election election, bool transfer, Time now) {
   const auto last_term = log_.last_term();
   for (const auto& server : configurations_.latest().servers) {
     if (!server.voter() || server.id == settings_.id) continue;
+    const auto known = knows_pre_vote_.find(server.id);
+    if (election == Election::PreVote && known != knows_pre_vote_.end() && !known->second) {
+      votes_.insert(server.id); // it cannot be asked, and must not keep anybody from standing
+      continue;
+    }
     Message message = PreVoteRequest{header(), election_term_, last_index, last_term};
     if (election == Election::Vote) {
       message = RequestVoteRequest{
@@ -71,7 +74,10 @@ void Core::begin_election(Election election, bool transfer, Time now) {
     }
     send(server.id, server.address, {server.id, election_term_, 0, 0, message}, ballot_write_);
   }
-  if (election == Election::PreVote) count_vote(settings_.id, now);
+  if (election != Election::PreVote) return;
+  if (self_votes()) votes_.insert(settings_.id);
+  if (votes_.size() >= majority(configurations_.latest()))
+    begin_election(Election::Vote, false, now);
 }
 
 void Core::count_vote(const std::string& server, Time now) {
@@ -130,18 +136,16 @@ void Core::arm_election(Duration timeout, Time since) {
 
 /// A node that names itself in its messages also knows the question.
 void Core::note_new_form(std::string_view id) {
-  if (id.empty() || new_form_.contains(id)) return;
-  if (configurations_.latest().find(id) != nullptr) new_form_.emplace(id);
+  if (const auto known = knows_pre_vote_.find(id); known != knows_pre_vote_.end()) {
+    known->second = true;
+  } else if (!id.empty() && configurations_.latest().find(id) != nullptr) {
+    knows_pre_vote_.emplace(id, true);
+  }
 }
 
-/// Old nodes close the connection on the question, so it is asked only where all are known to
-/// understand it.
+/// The question names its sender in the new header only.
 bool Core::pre_vote_usable() const {
-  // The question names its sender in the new header only.
-  if (!settings_.pre_vote || settings_.header_form == raftwire::HeaderForm::Old) return false;
-  return std::ranges::all_of(configurations_.latest().servers, [&](const auto& server) {
-    return !server.voter() || server.id == settings_.id || new_form_.contains(server.id);
-  });
+  return settings_.pre_vote && settings_.header_form == raftwire::HeaderForm::New;
 }
 
 } // namespace switchyard::raft

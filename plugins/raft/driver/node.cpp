@@ -219,7 +219,9 @@ void Node::receive(std::vector<Incoming> requests) {
 void Node::answered(const std::vector<Outcoming>& answers) {
   turn([&](Core& core, Time time, Effects&) {
     for (const auto& one : answers) {
-      if (one.failed) {
+      if (one.closed) {
+        core.closed(one.send, time);
+      } else if (one.failed) {
         core.failed(one.send, time, one.error);
       } else {
         core.answered(one.send, one.answer, one.error, time);

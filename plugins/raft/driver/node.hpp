@@ -57,6 +57,7 @@ struct Outcoming {
   AnswerBody answer;
   std::string_view error;
   bool failed = false;
+  bool closed = false; ///< failed, as the peer has closed the connection behind the request
 };
 
 /// One server of a cluster: the core, its log, and the threads that carry out what it says.

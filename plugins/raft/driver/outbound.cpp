@@ -70,7 +70,8 @@ void Outbound::fail(sy_close_reason reason, std::string_view why) {
   unsent_ = 0;
   std::vector<Outcoming> failed;
   for (const auto& request : lost)
-    failed.push_back({request.what.id, {}, why, true});
+    failed.push_back(
+        {request.what.id, {}, why, true, request.sent && reason == SY_CLOSE_PEER_GONE});
   if (!failed.empty()) all_.node->answered(failed); // which may push the next
 }
 

@@ -292,7 +292,7 @@ private:
     const auto [id, message] = std::move(*at);
     sends_.erase(at);
     switch (input_.ConsumeIntegralInRange(0, 3)) {
-    case 0: return core_.failed(id, now_);
+    case 0: return input_.ConsumeBool() ? core_.closed(id, now_) : core_.failed(id, now_);
     case 1: return core_.answered(id, any_answer(), input_.ConsumeBool() ? "error" : "", now_);
     default: return core_.answered(id, right_answer(message), "", now_);
     }

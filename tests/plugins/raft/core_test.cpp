@@ -173,7 +173,9 @@ TEST(RaftCoreRemoved, LeadsNoLongerThanItTakesToSaySo) {
       if (const auto* write = std::get_if<Append>(&action)) core.persisted(write->write, now);
       const auto* send = std::get_if<Send>(&action);
       if (send == nullptr) continue;
-      if (const auto* vote = std::get_if<raftwire::RequestVoteRequest>(&send->message)) {
+      if (const auto* pre = std::get_if<raftwire::PreVoteRequest>(&send->message)) {
+        core.answered(send->id, raftwire::PreVoteAnswer{{}, pre->term, true}, {}, now);
+      } else if (const auto* vote = std::get_if<raftwire::RequestVoteRequest>(&send->message)) {
         core.answered(send->id, raftwire::RequestVoteAnswer{{}, vote->term, true}, {}, now);
       } else {
         const raftwire::AppendEntriesAnswer good{{}, core.term(), 0, true, false};
@@ -285,6 +287,67 @@ TEST_F(RaftFollower, CountsTheTimeOutFromWhenItHasHeardLast) {
   EXPECT_EQ(core.next_deadline(), kBegin + timeout / 4 + timeout);
   core.advance(core.next_deadline());
   EXPECT_EQ(core.role(), Role::Candidate);
+}
+
+/// A follower whose leader, s2, has fallen silent. Of s3 it has never heard anything.
+class RaftPreVote : public RaftFollower {
+protected:
+  RaftPreVote() { hear_leader(kBegin); }
+
+  /// Its next attempt: whom it has asked for a pre-vote.
+  std::map<std::string, SendId> stand() {
+    core.advance(now = core.next_deadline());
+    std::map<std::string, SendId> asked;
+    for (const auto& action : core.take_actions()) {
+      if (const auto* write = std::get_if<SaveBallot>(&action)) core.persisted(write->write, now);
+      const auto* send = std::get_if<Send>(&action);
+      if (send != nullptr && std::holds_alternative<raftwire::PreVoteRequest>(send->message))
+        asked[send->server] = send->id;
+    }
+    return asked;
+  }
+
+  Time now = kBegin;
+};
+
+TEST_F(RaftPreVote, KeepsItsTermWhileItIsCutOff) {
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    const auto asked = stand();
+    ASSERT_EQ(asked.size(), 2U);
+    for (const auto& [_, send] : asked)
+      core.failed(send, now);
+  }
+  EXPECT_EQ(core.term(), 4U);
+}
+
+TEST_F(RaftPreVote, BelievesOneThatHasNamedItselfWhenItClosesTwice) {
+  core.closed(stand().at("s2"), now);
+  EXPECT_EQ(core.term(), 4U);
+  core.closed(stand().at("s2"), now);
+  EXPECT_EQ(core.term(), 5U);
+}
+
+TEST_F(RaftPreVote, StandsWithoutAVoteOfItsOwnThoughNobodyCanBeAsked) {
+  auto durable = handed_over();
+  durable.configurations.push_back({4, {{{raftwire::Suffrage::Voter, "s2", "s2:1"}}}});
+  Core removed{settings_of_s1(), durable, sizes, [] { return std::uint64_t{0}; }, kBegin};
+  removed.advance(now = removed.next_deadline());
+  removed.closed(std::get<Send>(removed.take_actions().back()).id, now);
+  ASSERT_EQ(removed.term(), 5U);
+  removed.advance(removed.next_deadline());
+  EXPECT_EQ(removed.term(), 6U);
+}
+
+TEST_F(RaftPreVote, TakesForAYesWhoClosesOnTheQuestionUntilItNamesItself) {
+  core.closed(stand().at("s3"), now);
+  EXPECT_EQ(core.term(), 5U);
+  EXPECT_FALSE(stand().contains("s3"));
+  EXPECT_EQ(core.term(), 6U);
+  static_cast<void>(stand());
+  hear(raftwire::PreVoteRequest{header_of("s3", "s3:1"), 5, 5, 4}, now);
+  const auto term = core.term();
+  static_cast<void>(stand());
+  EXPECT_EQ(core.term(), term);
 }
 
 /// What it answers to what no peer may send, and whether it says so aloud.
@@ -438,7 +501,10 @@ TEST_F(RaftSuccessor, ForgetsWhatWillHaveNoAnswer) {
   actions = core.take_actions();
   core.failed_all(kBegin);
   EXPECT_EQ(core.role(), Role::Candidate); // the next round is due as before
-  core.advance(core.next_deadline());
+  const auto due = core.next_deadline();
+  core.advance(due);
+  core.answered(
+      std::get<Send>(core.take_actions().back()).id, raftwire::PreVoteAnswer{{}, 6, true}, {}, due);
   EXPECT_EQ(core.term(), 6U);
 }
 

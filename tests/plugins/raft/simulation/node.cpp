@@ -476,7 +476,7 @@ void Node::carry_out(Send& action) {
 void Node::answered(std::shared_ptr<const Exchange> exchange) {
   on_core([exchange = std::move(exchange)](Core& core, Time now) {
     const auto& answer = *exchange->answer;
-    if (!answer.whole) return core.failed(exchange->send, now);
+    if (!answer.whole) return core.closed(exchange->send, now);
     core.answered(exchange->send, answer.body, answer.error, now);
   });
 }
