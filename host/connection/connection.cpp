@@ -354,7 +354,12 @@ Connection::Ptr Connection::seize() {
 void Connection::end(CloseReason reason) {
   BOOST_ASSERT(!closed_);
   closed_ = true;
-  if (tls_ != nullptr) tls_->say_goodbye();
+  if (dialled_ && reason == CloseReason::TimedOut) {
+    const linger at_once{1, 0};
+    ::setsockopt(socket(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+  } else if (tls_ != nullptr) {
+    tls_->say_goodbye();
+  }
   boost::system::error_code ignored; // nothing can be done about a close that fails
   descriptor_.close(ignored);
   live_hook_.unlink();

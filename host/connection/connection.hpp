@@ -104,6 +104,9 @@ public:
   /// Says that the other end is in this process: work with it goes on in another thread.
   void set_within_process() noexcept { within_process_ = true; }
 
+  /// Says that this side has dialled it: see sy_connection_api.close.
+  void set_dialled() noexcept { dialled_ = true; }
+
   /// From here on the wire is TLS.
   void secure(std::unique_ptr<TlsSession> tls) { tls_ = std::move(tls); }
 
@@ -204,6 +207,7 @@ private:
   bool tls_read_wants_write_ = false;
   bool tls_write_wants_read_ = false;
   bool within_process_ = false;
+  bool dialled_ = false;
   bool write_shut_ = false;
   std::uint8_t emptied_ = 0;         // reads that took all there was, since the last wait
   std::uint32_t tls_retry_size_ = 0; // what OpenSSL must be offered again

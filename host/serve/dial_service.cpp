@@ -133,6 +133,7 @@ connect(Dial& dial, const net::ip::tcp::endpoint& endpoint, Timer::time_point un
     if (!opened)
       co_return dial.fail(SY_LIMIT, "cannot watch a socket: " + opened.error().message());
     auto& connection = **opened;
+    connection.set_dialled();
     dial.connection = &connection;
     dial.limit_attempt(until);
     const auto status = co_await async_ready(connection, Direction::Write, net::use_awaitable);

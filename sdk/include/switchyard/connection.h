@@ -96,7 +96,9 @@ typedef struct sy_connection_api {
   /* Makes operations in flight finish with SY_CANCELLED. Without one, does nothing. */
   void (*cancel)(sy_connection* connection);
 
-  /* Ends the connection and frees it. Operations in flight are dropped: `done` is not called. */
+  /* Ends the connection and frees it. Operations in flight are dropped: `done` is not called.
+   * One that was dialled and ends with SY_CLOSE_TIMED_OUT is reset, so that a request which was
+   * given up does not arrive minutes later. */
   void (*close)(sy_connection* connection, sy_close_reason reason);
 
   /* Fills `info`. */

@@ -30,7 +30,7 @@ struct Dialled {
       info.struct_size = sizeof info;
       connection->api->describe(connection, &info);
       self.tag = info.tag;
-      connection->api->close(connection, SY_CLOSE_FINISHED);
+      connection->api->close(connection, self.reason);
     }
     self.status.set_value(status);
   }
@@ -38,6 +38,7 @@ struct Dialled {
   std::promise<sy_status> status{};
   std::string text{};
   std::int32_t tag = 0;
+  sy_close_reason reason = SY_CLOSE_FINISHED;
 };
 
 /// A listening socket that answers nothing by itself.
@@ -58,13 +59,15 @@ public:
 
   void close() { ::close(std::exchange(socket_, -1)); }
 
-  /// Everything one client says.
+  /// Everything one client says, and how it ends if that is not in order.
   [[nodiscard]] std::string hear() const {
     const int client = ::accept(socket_, nullptr, nullptr);
     std::string heard;
     char byte = 0;
-    while (::read(client, &byte, 1) == 1)
+    ssize_t came = 0;
+    while ((came = ::read(client, &byte, 1)) == 1)
       heard += byte;
+    if (came < 0) heard += std::strerror(errno);
     ::close(client);
     return heard;
   }
@@ -172,6 +175,15 @@ TEST_F(Dial, WritesTheTagFirst) {
   const Peer peer;
   EXPECT_EQ(dial(SY_DIAL_CLEAR, peer.address), SY_OK);
   EXPECT_EQ(peer.hear(), "\x04");
+}
+
+TEST_F(Dial, ResetsWhatItsPluginHasWaitedForInVain) {
+  const Peer peer;
+  PluginFixture plugin{config, look_up};
+  Dialled dialled{.reason = SY_CLOSE_TIMED_OUT};
+  ASSERT_EQ(begin(plugin, dialled, SY_DIAL_CLEAR, peer.address), SY_OK);
+  ASSERT_EQ(end(plugin, dialled), SY_OK);
+  EXPECT_TRUE(peer.hear().ends_with("Connection reset by peer"));
 }
 
 TEST_F(Dial, SaysWhoRefusedIt) {
