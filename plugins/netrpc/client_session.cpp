@@ -112,6 +112,7 @@ void ClientSession::send(Stream& stream, sy_netrpc_invocation& invocation) {
   stream.request.insert(stream.request.end(), invocation.body.begin(), invocation.body.end());
   invocation.body = {};
   write_on(stream);
+  expect_answer();
 }
 
 void ClientSession::write_on(Stream& stream) {

@@ -27,6 +27,12 @@ YamuxConnection::~YamuxConnection() {
   loop().deadlines.disarm(keep_alive_);
 }
 
+void YamuxConnection::expect_answer() {
+  const auto before = session_.deadline(); // keep_alive_ fires no later, and then looks again
+  session_.expect(loop().deadlines.now());
+  if (session_.deadline() < before) loop().deadlines.arm(keep_alive_, session_.deadline());
+}
+
 void YamuxConnection::receive(std::span<const std::byte> bytes) {
   if (const auto done = session_.receive(bytes, *this); !done) return end_by(done.error());
   after_receive();

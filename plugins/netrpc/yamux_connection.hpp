@@ -20,6 +20,9 @@ protected:
 
   void make_progress() override { session_.resume(*this); }
 
+  /// A request has been put out: a peer that says nothing after it is soon found to be gone.
+  void expect_answer();
+
   /// Everything that came has been reported.
   virtual void after_receive() {}
 

@@ -27,6 +27,9 @@ struct Limits {
   /// A ping is sent when nothing came for this long ...
   std::chrono::nanoseconds keepalive_interval = std::chrono::seconds{30};
 
+  /// ... or for this long after Session::expect() ...
+  std::chrono::nanoseconds answer_patience = std::chrono::seconds{2};
+
   /// ... and the session ends when then nothing comes for this long.
   std::chrono::nanoseconds keepalive_timeout = std::chrono::seconds{10};
 };

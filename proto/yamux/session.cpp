@@ -322,6 +322,16 @@ boost::system::result<void> Session::advance(std::chrono::nanoseconds now) {
   return {};
 }
 
+void Session::expect(std::chrono::nanoseconds now) noexcept {
+  const auto soon = now + std::min(limits_->answer_patience, limits_->keepalive_interval);
+  if (std::exchange(heard_, false)) {
+    probing_ = false;
+    deadline_ = soon;
+  } else if (!probing_) {
+    deadline_ = std::min(deadline_, soon);
+  }
+}
+
 bool Session::is_open(std::uint32_t id) const noexcept {
   const auto place = std::ranges::lower_bound(streams_, id, {}, &Stream::id);
   return place != streams_.end() && place->id == id;

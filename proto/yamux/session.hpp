@@ -84,6 +84,10 @@ public:
   /// over.
   [[nodiscard]] boost::system::result<void> advance(std::chrono::nanoseconds now);
 
+  /// Something has been asked of the peer at `now`: if it says nothing from here on, it is pinged
+  /// soon. deadline() may be earlier afterwards.
+  void expect(std::chrono::nanoseconds now) noexcept;
+
   /// When to call advance() next.
   [[nodiscard]] std::chrono::nanoseconds deadline() const noexcept { return deadline_; }
 

@@ -106,7 +106,7 @@ class Catalog(Clustered):
         leader.server.signal(signal.SIGSTOP)
         begin = time.monotonic()
         outcome = speaker.call(method, pack(request))
-        self.assertLess(time.monotonic() - begin, 30)  # when yamux would first ask whether it lives
+        self.assertLess(time.monotonic() - begin, 12)  # when the session would be given up
         return outcome
 
     def test_reads_do_not_wait_for_a_frozen_leader(self):

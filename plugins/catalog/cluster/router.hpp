@@ -66,7 +66,7 @@ public:
   void resume();
 
   /// Reads that wait at any other server than the leader ask again, and writes soon fail: one that
-  /// has lost the lead may be frozen, and its connection takes a minute to tell.
+  /// has lost the lead may be frozen, and its connection takes up to a minute to tell.
   void follow();
 
   /// A call that waits for another server is to end soon: a read whose caller is still there asks

@@ -249,6 +249,22 @@ TEST_F(NetrpcClient, EndsACallWhoseTimeIsUp) {
   EXPECT_EQ(after.outcome().status, SY_OK) << "on the same session";
 }
 
+TEST_F(NetrpcClient, GivesUpASessionOnWhichNothingFollowsACall) {
+  auto patient = to("127.0.0.1:8300", "Slow.Get");
+  patient.timeout = 600 * kSecond;
+  Asked asked;
+  call(asked, patient);
+  auto server = reach_test();
+  settle();
+  advance(2 * kSecond);
+  advance(9 * kSecond);
+  EXPECT_EQ(host.connections, 1);
+  advance(kSecond);
+  ASSERT_EQ(host.connections, 0);
+  EXPECT_EQ(asked.outcome().status, SY_CLOSED);
+  EXPECT_EQ(host.closed(1).at(0), SY_CLOSE_TIMED_OUT);
+}
+
 TEST_F(NetrpcClient, EndsACallThatIsCancelled) {
   Endpoint slow;
   offer("Slow.Get", slow);

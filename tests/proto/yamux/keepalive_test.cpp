@@ -59,5 +59,26 @@ TEST(YamuxKeepAlive, LeavesAPeerAloneThatTalks) {
   EXPECT_EQ(kept.sent(), "ping SYN 0 0\n");
 }
 
+TEST(YamuxKeepAlive, PingsSoonWhenNothingFollowsARequest) {
+  Kept kept;
+  kept.hear(Bytes(1)); // before the request, so it says nothing
+  kept.session.expect(110s);
+  kept.session.expect(111s); // further ones put nothing off
+  ASSERT_TRUE(kept.session.advance(112s));
+  EXPECT_EQ(kept.sent(), "ping SYN 0 0\n");
+  kept.session.expect(113s);
+  EXPECT_TRUE(kept.session.advance(121s));
+  EXPECT_EQ(kept.session.advance(122s).error(), Error::KeepAliveTimeout);
+}
+
+TEST(YamuxKeepAlive, DoesNotWhenSomethingDoes) {
+  Kept kept;
+  kept.session.expect(110s);
+  kept.hear(Bytes(1));
+  ASSERT_TRUE(kept.session.advance(112s));
+  EXPECT_EQ(kept.sent(), "");
+  EXPECT_EQ(kept.session.deadline(), 142s);
+}
+
 } // namespace
 } // namespace switchyard::yamux::test
