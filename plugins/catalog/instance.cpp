@@ -1,6 +1,8 @@
 #include <plugins/catalog/archive/state_file.hpp>
 #include <plugins/catalog/instance.hpp>
 #include <plugins/catalog/interface/state.hpp>
+#include <proto/msgpack/reader.hpp>
+#include <proto/msgpack/writer.hpp>
 
 #include <filesystem>
 
@@ -60,17 +62,23 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
   archives_.leave(done);
 }
 
-/// Hands over which keys nobody may lock yet, and for how long: the log does not say it.
+/// Hands over what the log does not say, as two objects of msgpack: which keys nobody may lock yet,
+/// and whether there has been a leader. Early versions write and read only the first.
 void Instance::quiesce(const StateSink& sink) {
   prove_room(server_.config().data_dir);
   archives_.close();
   streams_.end();
   server_.let_go();
-  sink.write(server_.lock_delays().save(LockDelays::Clock::now()));
+  auto state = server_.lock_delays().save(LockDelays::Clock::now());
+  msgpack::Writer{state}.boolean(server_.leadership().ever());
+  sink.write(state);
 }
 
 void Instance::take_over(const State& state) {
   server_.lock_delays().load(state.data, LockDelays::Clock::now());
+  msgpack::Reader reader{state.data};
+  reader.skip();
+  if (reader.boolean()) server_.leadership().inherit_ever();
   activate();
 }
 

@@ -83,6 +83,8 @@ public:
 
   [[nodiscard]] const Leadership& leadership() const noexcept { return leadership_; }
 
+  [[nodiscard]] Leadership& leadership() noexcept { return leadership_; }
+
   [[nodiscard]] const RaftConsensus& raft() const noexcept { return raft_; }
 
   /// Of the node that a server of the cluster is: as the catalog has it by its id, else that id.

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Keys and values for a client in Go with Debian's net-rpc-msgpackrpc and yamux, which checks every value that it reads."""
 
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -137,6 +138,25 @@ class Catalog(Clustered):
         until(lambda: not stale(follower)["KnownLeader"], "the follower has given the leader up")
         before = stale(follower)["LastContact"]
         self.assertGreater(stale(follower)["LastContact"], before)
+        for plugin in "raft", "catalog":  # neither makes it younger, nor keeps it from being read
+            before = stale(follower)["LastContact"]
+            command("plugin", "swap", plugin, "--socket", follower.server.socket)
+            self.assertGreater(stale(follower)["LastContact"], before)
+
+    def test_a_call_that_waits_through_a_swap_is_answered_when_its_server_leads(self):
+        members = self.cluster(3, catalog={"rpc_hold_timeout": "15s"})
+        leader = self.leader_of(members)
+        follower, behind = (member for member in members if member is not leader)
+        behind.kill()
+        write = pack({"Op": "set", "DirEnt": {"Key": "any"}})
+        self.assertEqual(self.speaker(follower).call("KVS.Apply", write)[0], "")
+        leader.kill()
+        until(lambda: self.speaker(follower).call("Status.Leader", pack({}))[1] == b"", "nobody leads")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            waits = pool.submit(self.speaker(follower).call, "KVS.Apply", write)
+            command("plugin", "swap", "catalog", "--socket", follower.server.socket)
+            behind.start()
+            self.assertEqual(waits.result()[0], "")
 
     def test_a_leader_without_a_majority_answers_no_consistent_read(self):
         members = self.cluster(3)

@@ -48,13 +48,20 @@ public:
   /// The state is closed, or opened: while there is none there is nothing to catch up with.
   void set_open(bool open) {
     const std::lock_guard lock{mutex_};
-    caught_up_ = open ? 0 : UINT64_MAX;
+    caught_up_ = 0;
+    closed_ = !open;
   }
 
   /// This server leads, and its state lacks no write that was acknowledged.
   [[nodiscard]] bool ready() const {
-    const std::lock_guard lock{mutex_};
-    return leader_.here && caught_up_ >= leader_.term;
+    {
+      const std::lock_guard lock{mutex_};
+      if (!closed_) return leader_.here && caught_up_ >= leader_.term;
+    }
+    bool leads = false; // raft tells only who has a state
+    static_cast<void>(
+        raft_.state([&](const sy_raft_state& state) { leads = state.role == SY_RAFT_LEADER; }));
+    return leads;
   }
 
   [[nodiscard]] Leader leader() const {
@@ -80,11 +87,18 @@ public:
     return ever_;
   }
 
+  /// The version before this one said ever().
+  void inherit_ever() {
+    const std::lock_guard lock{mutex_};
+    ever_ = true;
+  }
+
 private:
   const RaftConsensus& raft_;
   mutable std::mutex mutex_;
   Leader leader_;
   std::uint64_t caught_up_ = 0;
+  bool closed_ = false;
   bool ever_ = false;
 };
 
