@@ -5,6 +5,7 @@
 #include <plugins/peering/server.hpp>
 #include <proto/x509/certificate.hpp>
 
+#include <ctime>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +16,10 @@ namespace switchyard::peering {
 struct Authority {
   x509::Certificate root;
   std::string trust_domain; ///< "<uuid>.consul"
+  bool own;                 ///< a leader of ours has made it, not one of Consul
+
+  /// A sentence when it is not valid by this server's clock; else empty.
+  [[nodiscard]] std::string outdated() const;
 
   /// What whoever dials asks for, and finds in the certificate.
   [[nodiscard]] std::string server_name(const std::string& datacenter) const {
@@ -35,21 +40,25 @@ public:
   /// `server` outlives this.
   explicit Identity(Server& server) : server_{server} {}
 
-  /// Makes an authority if there is none and this server leads, and a certificate if there is none
-  /// or it is due.
+  /// Makes an authority if this server leads and there is none, or an outdated one that no peer
+  /// knows; and a certificate if there is none or it is due. Looks again within a minute:
+  /// certificates go by a clock that can be set.
   void look();
 
   /// Shows it no more.
   void leave() noexcept { shown_.reset(); }
 
 private:
+  void look_again();
   Task<> found();
   void show(const Authority& authority);
 
   Server& server_;
   bool founding_ = false;
-  std::string root_; ///< that has signed what is shown
-  Workers::Clock::time_point due_{};
+  bool alarmed_ = false;    ///< a look is to come by itself
+  std::string root_;        ///< that has signed what is shown
+  std::time_t issued_ = 0;  ///< what is shown
+  bool complained_ = false; ///< of the authority as it is
   std::unique_ptr<ServerCertificate> shown_;
 };
 

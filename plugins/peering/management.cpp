@@ -91,6 +91,8 @@ Management::generate_token(messages::GenerateTokenRequest request) const {
   const auto authority = authority_of(server_);
   if (server_.config().tls && !authority)
     co_return GrpcStatus{SY_GRPC_UNAVAILABLE, kNoAuthority, {}};
+  if (auto outdated = server_.config().tls ? authority->outdated() : ""; !outdated.empty())
+    co_return GrpcStatus{SY_GRPC_UNAVAILABLE, std::move(outdated), {}};
   for (const auto& address : request.serverexternaladdresses())
     if (!peerstream::is_address(address))
       co_return invalid(address + " is not a valid peering server address");

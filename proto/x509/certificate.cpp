@@ -213,6 +213,12 @@ std::string uri_of(const std::string& pem) {
   return {};
 }
 
+bool valid_at(const std::string& pem, std::time_t now) {
+  const auto certificate = certificate_of(pem);
+  return certificate && X509_cmp_time(X509_get0_notBefore(certificate.get()), &now) < 0 &&
+         X509_cmp_time(X509_get0_notAfter(certificate.get()), &now) > 0;
+}
+
 std::string end_of(const std::string& pem) {
   const auto certificate = certificate_of(pem);
   std::tm end{};

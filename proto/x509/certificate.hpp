@@ -50,6 +50,9 @@ server_subject(const std::string& node, const std::string& dc, const std::string
 /// The first URI among the names of a certificate; empty when it has none, or `pem` holds none.
 [[nodiscard]] std::string uri_of(const std::string& pem);
 
+/// Whether `pem` holds a certificate that has begun at `now`, and not ended.
+[[nodiscard]] bool valid_at(const std::string& pem, std::time_t now);
+
 /// When a certificate ends: "2027-11-22 15:20:00 UTC". Empty when `pem` holds none.
 [[nodiscard]] std::string end_of(const std::string& pem);
 

@@ -41,9 +41,9 @@ def place(address):
 class Member:
     """A server whose directories outlive it."""
 
-    def __init__(self, directory, founder, founders, external, dialled, tls, patience):
+    def __init__(self, directory, founder, founders, external, dialled, tls, patience, env):
         self.name, self.at, self.directory = founder["node"], founder["address"], directory
-        self.external, self.tls = external, tls
+        self.external, self.tls, self.env = external, tls, env
         self.speaker = Speaker(place(self.at))
         plugins = stage.Ours.plugins(founder, founders, directory / self.name)
         plugins["raft"]["config"] |= dict.fromkeys(("heartbeat_timeout", "election_timeout", "lease_timeout"), patience)
@@ -59,7 +59,7 @@ class Member:
             {"name": "server", "address": self.at},
             {"name": "external", "address": self.external, "protocol": "grpc.external", "tls": bool(self.tls)},
         ]
-        self.server = Server(host={"log_level": "trace"}, tls=self.tls, swap={"window": "0s"}, listeners=listeners, plugins=self.plugins)
+        self.server = Server(host={"log_level": "trace"}, tls=self.tls, swap={"window": "0s"}, listeners=listeners, plugins=self.plugins, env=self.env)
 
     def kill(self):
         self.speaker.close()
@@ -70,7 +70,7 @@ class Member:
 class Cluster:
     """Servers with a catalog and peerings. What is asked goes to the one that leads."""
 
-    def __init__(self, test, size, tls=False, roads=False, patience="1s"):
+    def __init__(self, test, size, tls=False, roads=False, patience="1s", env=None):
         directory = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(prefix="sy-peering-")))
         founders = [{"node": f"s{number}", "address": address()} for number in range(1, size + 1)]
         listeners = [address() for _ in founders]
@@ -82,7 +82,7 @@ class Cluster:
             tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
         self.members = []
         for founder, external in zip(founders, listeners):
-            self.members.append(Member(directory, founder, founders, external, dialled, tls, patience))
+            self.members.append(Member(directory, founder, founders, external, dialled, tls, patience, env))
             test.addCleanup(self.members[-1].kill)
 
     def leader(self):

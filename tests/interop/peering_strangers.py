@@ -452,5 +452,37 @@ class Dials(Peered):
         self.assertEqual(self.establish()["StreamSecretID"], "stream-other")
 
 
+class WrongClock(Peered):
+    DAY = 24 * 60 * 60
+
+    def cluster(self, ahead):
+        self.clock = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "ahead"
+        self.clock.write_text(str(ahead))
+        cluster = Cluster(self, 1, tls=True, env=os.environ | {"LD_PRELOAD": os.environ["INTEROP_WRONG_CLOCK"], "WRONG_CLOCK": str(self.clock)})
+        cluster.ask("GenerateToken", PeerName="early")  # so it has an authority
+        return cluster
+
+    def set(self, cluster, ahead):
+        self.clock.with_name("next").write_text(str(ahead))
+        self.clock.with_name("next").replace(self.clock)
+        cluster.register(instance=f"at{ahead}")  # or it would look only a minute later
+
+    def test_an_authority_of_another_time_is_replaced_once_no_peer_knows_it(self):
+        for ahead in (365 * self.DAY, -20 * 365 * self.DAY):
+            with self.subTest(ahead=ahead):
+                here = self.cluster(ahead)
+                self.set(here, 0)
+                here.members[0].server.wait_for_line("has ended or not begun")
+                told = self.refused(grpc.StatusCode.UNAVAILABLE, here.ask_one, here.members[0], "GenerateToken", PeerName="there")
+                self.assertIn("or delete every peering", told)
+                here.ask("PeeringDelete", Name="early")
+                self.establish(here, Cluster(self, 1, tls=True))
+
+    def test_the_certificate_follows_the_clock(self):
+        here = self.cluster(-5 * self.DAY)
+        self.set(here, 0)
+        self.establish(here, Cluster(self, 1, tls=True))
+
+
 if __name__ == "__main__":
     unittest.main()
