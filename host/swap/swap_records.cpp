@@ -57,7 +57,11 @@ std::string outdated(const SwapRecord& record, const PluginConfig& plugin) {
 /// 0, or errno: ENOENT when its generation has left meanwhile.
 int make_copy(const std::string& copy, const std::string& staged, const std::string& signature) {
   if (::mkdir(fs::path{copy}.parent_path().c_str(), 0700) != 0 && errno != EEXIST) return errno;
-  if (::access(copy.c_str(), F_OK) != 0 && ::link(staged.c_str(), copy.c_str()) != 0) return errno;
+  if (::access(copy.c_str(), F_OK) != 0) {
+    // The bytes before the name: an empty file of that name would be taken for the copy for good.
+    if (const auto durable = make_durable(staged); !durable) return durable.error().value();
+    if (::link(staged.c_str(), copy.c_str()) != 0) return errno;
+  }
   if (const auto durable = make_durable(copy); !durable) return durable.error().value();
   if (signature.empty()) return 0;
   const auto written = write_file(copy + ".sig", signature, 0400, Existing::Replace);
