@@ -43,6 +43,9 @@ std::string host_metrics(
   unwell.gauge.value = static_cast<double>(trouble.unwell_plugins);
   prometheus::ClientMetric lost;
   lost.counter.value = static_cast<double>(trouble.lost_log_lines);
+  std::vector<prometheus::ClientMetric> ends;
+  if (trouble.certificate_end)
+    ends.emplace_back().gauge.value = static_cast<double>(*trouble.certificate_end);
   std::vector<prometheus::ClientMetric> closed;
   for (std::size_t i = 0; i < sum.closed.size(); ++i)
     closed.push_back(counted(sum.closed[i], "reason", to_string(static_cast<CloseReason>(i))));
@@ -66,6 +69,11 @@ std::string host_metrics(
            std::move(listeners)),
        family("loops_stuck", "Loops without a turn for limits.control_timeout.", Gauge, {stuck}),
        family("plugins_unwell", "Plugins that are not well, or lost in a swap.", Gauge, {unwell}),
+       family(
+           "certificate_expiry_timestamp_seconds",
+           "When tls.certificate ends.",
+           Gauge,
+           std::move(ends)),
        family("log_lines_lost_total", "Lines that standard error did not take.", Counter, {lost})});
 }
 

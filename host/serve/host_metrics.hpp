@@ -3,15 +3,18 @@
 #include <host/listen/listening.hpp>
 #include <host/serve/stages.hpp>
 
+#include <ctime>
+#include <optional>
 #include <string>
 
 namespace switchyard::host {
 
-/// What has gone wrong with a server.
+/// What has gone wrong with a server, or will.
 struct Trouble {
   std::size_t stuck_loops;
   std::size_t unwell_plugins;
   std::uint64_t lost_log_lines;
+  std::optional<std::time_t> certificate_end; ///< of tls.certificate, if there is one
 };
 
 /// What the host itself counts, in the Prometheus exposition format: the counters of status under

@@ -108,8 +108,7 @@ json::object with_records(json::object status, const SwapRecords& records) {
     if (auto swapped = records.describe(plugin.at("name").as_string()); !swapped.empty())
       plugin["swapped"] = std::move(swapped);
   }
-  if (!records.unsaved().empty())
-    status["warnings"].emplace_array().emplace_back(records.unsaved());
+  if (!records.unsaved().empty()) status.at("warnings").as_array().emplace_back(records.unsaved());
   return status;
 }
 
@@ -296,6 +295,7 @@ private:
     look_.expires_after(LoopWatch::kInterval);
     look_.async_wait([this](boost::system::error_code) {
       server_.look_at_loops();
+      server_.look_at_certificate();
       if (!reloads_->under_way()) server_.look_at_plugins();
       if (watched_ && !server_.stuck_loop()) tell_supervisor("WATCHDOG=1");
       save_records();

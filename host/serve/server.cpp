@@ -144,8 +144,6 @@ std::vector<std::string> Server::start() {
   auto prepared = prepare(config_, {}); // the names of ALPN come with the plugins
   if (!prepared) return prepared.error();
 
-  if (const auto outdated = prepared->tls->outdated(std::time(nullptr)); !outdated.empty())
-    log_.component("tls")->warn("clients will refuse this server why=\"{}\"", outdated);
   if (const auto untrusted = prepared->tls->untrusted(); !untrusted.empty())
     log_.component("tls")->warn("{}", untrusted);
   server_names_.reserve(
@@ -412,8 +410,16 @@ Server::End Server::shut_down_now() {
   return code_left ? End::CodeLeft : End::Clean;
 }
 
+void Server::look_at_certificate() {
+  auto outdated = in_use_.tls->outdated(std::time(nullptr));
+  if (!outdated.empty() && outdated != outdated_)
+    log_.component("tls")->warn("clients will refuse this server why=\"{}\"", outdated);
+  outdated_ = std::move(outdated);
+}
+
 std::string Server::metrics() const {
-  const Trouble trouble{watch_.stuck().size(), count_unwell(*plugins_), log_.lost()};
+  const Trouble trouble{
+      watch_.stuck().size(), count_unwell(*plugins_), log_.lost(), in_use_.tls->end()};
   return host_metrics(config_, loops_, in_use_.listening, trouble) + services_.metrics.text();
 }
 

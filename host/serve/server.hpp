@@ -114,6 +114,9 @@ public:
   /// The same for the health of plugins. The server has started.
   void look_at_plugins() { health_.look(*plugins_); }
 
+  /// And for tls.certificate: the log says once that it is outdated.
+  void look_at_certificate();
+
   /// A sentence of a loop that look_at_loops() has found stuck, and that still is.
   [[nodiscard]] std::optional<std::string> stuck_loop() const;
 
@@ -150,7 +153,8 @@ private:
   Loops loops_;
   LoopWatch watch_{log_.component("listen")};
   HealthWatch health_;
-  Prepared in_use_; // what the loops have
+  std::string outdated_; ///< what the log has said of the certificate
+  Prepared in_use_;      // what the loops have
   sy_loops loop_service_;
   Services services_;
   std::optional<PluginSet> plugins_;

@@ -108,6 +108,10 @@ json::object Server::status() const {
         json::object{{"loop", loop.loop}, {"plugin", loop.plugin}, {"why", to_string(loop)}});
   }
 
+  json::array warnings;
+  if (const auto outdated = in_use_.tls->outdated(std::time(nullptr)); !outdated.empty())
+    warnings.emplace_back(outdated + ": clients refuse this server; renew it and reload");
+
   const auto uptime = std::chrono::steady_clock::now() - started_;
   return {
       {"version", SWITCHYARD_VERSION},
@@ -117,6 +121,7 @@ json::object Server::status() const {
       {"config", config_.file},
       {"loops", loops_.size()},
       {"stuck_loops", std::move(stuck)},
+      {"warnings", std::move(warnings)},
       {"listeners", std::move(listeners)},
       {"connections",
        json::object{

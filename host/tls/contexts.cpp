@@ -241,6 +241,14 @@ std::string TlsContexts::outdated(std::time_t now) const {
   return X509_cmp_time(begins, &now) > 0 ? said("begins only", begins) : std::string{};
 }
 
+std::optional<std::time_t> TlsContexts::end() const {
+  if (!has_certificate_) return std::nullopt;
+  const X509* const own = SSL_CTX_get0_certificate(server(ServerTls::Tagged));
+  std::tm end{};
+  if (ASN1_TIME_to_tm(X509_get0_notAfter(own), &end) != 1) return std::nullopt;
+  return ::timegm(&end);
+}
+
 std::string TlsContexts::untrusted() const {
   if (!verify_outgoing_ || !has_certificate_) return {};
   SSL_CTX* const own = client(true);

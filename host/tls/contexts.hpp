@@ -89,6 +89,9 @@ public:
   /// A sentence when the certificate has ended, or not begun, at `now`; else empty.
   [[nodiscard]] std::string outdated(std::time_t now) const;
 
+  /// When the certificate ends; nothing without one.
+  [[nodiscard]] std::optional<std::time_t> end() const;
+
   /// With tls.verify_outgoing, a sentence when servers that are set up like this one would refuse
   /// its certificate, whatever the time and the name; else empty.
   [[nodiscard]] std::string untrusted() const;

@@ -11,6 +11,7 @@ import signal
 import ssl
 import tempfile
 import unittest
+import unittest.mock
 
 import wire
 from certificates import Authority, client_context
@@ -198,6 +199,14 @@ class Reload(unittest.TestCase):
         wire.ping(self.encrypted(), opening=bytes([RPC]))
         self.assertIn("the certificate ended on", command("check", "--config", self.server.file))  # clients refuse it, yet it serves
 
+    def test_one_that_has_ended_is_told_by_a_server_that_has_it(self):
+        self.assertEqual(self.server.ask("status")["warnings"], [])
+        certificate, key = authority.issue("ended too", valid=("20200101000000Z", "20210101000000Z"))
+        with Server(tls={"certificate": certificate, "key": key}) as server:
+            server.wait_for_line("clients will refuse this server")
+            self.assertIn("the certificate ended on Jan  1", command("status", "--socket", server.socket))
+            self.assertRegex(server.ask("metrics")["text"], r"\nswitchyard_host_certificate_expiry_timestamp_seconds 1609459200\b")
+
     def test_one_that_other_servers_would_refuse_is_refused(self):
         self.server.file.write_text(self.server.file.read_text().replace("[tls]\n", "[tls]\nverify_outgoing = true\n"))
         self.hang_up("certificates reloaded")
@@ -343,6 +352,7 @@ class Counts(unittest.TestCase):
             "switchyard_host_loops_stuck": 0,
             "switchyard_host_plugins_unwell": 0,
             "switchyard_host_log_lines_lost_total": 0,
+            "switchyard_host_certificate_expiry_timestamp_seconds": unittest.mock.ANY,
         }
         for reason, count in connections["closed"].items():
             expected[f'switchyard_host_connections_closed_total{{reason="{reason}"}}'] = count
