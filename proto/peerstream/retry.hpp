@@ -46,7 +46,10 @@ public:
     // One that has lasted was a good one: whatever ended it is new. So was one that the peer has
     // taken and then left, as for a swap or another leader.
     if (lasted || (left && departures_ <= kDeparturesMax)) failures_ = followers_ = 0;
-    return retry_delay(code, ++(code == kFailedPrecondition ? followers_ : failures_));
+    const auto delay = retry_delay(code, ++(code == kFailedPrecondition ? followers_ : failures_));
+    // So a peer refuses that still has the stream of a leader who is lost, until its keepalive ends
+    // that.
+    return !heard && code == kUnknown ? std::min(delay, retry_delay(code, 2)) : delay;
   }
 
 private:

@@ -39,6 +39,12 @@ TEST(Retries, WaitsLongOnlyWhenNoServerIsReached) {
     EXPECT_EQ(retries.after({kUnavailable}, 3), delay);
 }
 
+TEST(Retries, KeepsAskingAPeerThatHasAStreamStill) {
+  Retries retries;
+  for (const auto delay : {2s, 4s, 4s, 4s})
+    EXPECT_EQ(retries.after({kUnknown}, 1), delay);
+}
+
 TEST(Retries, IsNotHurriedByThousandsOfAddresses) {
   Retries retries;
   for (int address = 1; address <= 8; ++address)
