@@ -56,8 +56,14 @@ public:
 
   /// Says in `peering` what its stream does.
   void describe(messages::Peering& peering) const {
+    if (!peerstream::is_active(peering)) return;
     const auto found = entries_.find(peering.id());
-    if (found == entries_.end() || !peerstream::is_active(peering)) return;
+    if (found == entries_.end()) {
+      // Who has dialled says where it is with its first stream: that was with another leader.
+      if (peering.state() == messages::PENDING && !peering.remote().datacenter().empty())
+        peering.set_state(messages::FAILING);
+      return;
+    }
     const auto& [session, last, failed] = found->second;
     const bool heard = session && session->status().has_lastreceive();
     const bool given_up = session && session->given_up();

@@ -9,7 +9,7 @@ import time
 import unittest
 import uuid
 
-from peering_clusters import ACTIVE, FOLLOWS, SOON, STEP, TERMINATED, Cluster, Peered, until  # first: it says where the others are
+from peering_clusters import ACTIVE, FAILING, FOLLOWS, SOON, STEP, TERMINATED, Cluster, Peered, until  # first: it says where the others are
 import backups
 import grpc
 from server import SOAK, command
@@ -32,6 +32,12 @@ class Peering(Peered):
         self.becomes({}, there)  # it has another name now
         here.export("there", "db")
         self.becomes({"db1": ["passing"]}, there, "db")
+
+    def test_a_leader_that_has_seen_no_stream_knows_that_there_was_one(self):
+        here, there = self.sharing()
+        there.members[0].server.kill()
+        command("plugin", "swap", "peering", "--socket", here.members[0].server.socket)
+        self.assertEqual(here.state("there"), FAILING)
 
     def test_both_sides_share(self):
         here, there = self.clusters()
