@@ -51,7 +51,7 @@ void Identity::look_again() {
   if (std::exchange(alarmed_, true)) return;
   server_.worker().at(Workers::Clock::now() + std::chrono::minutes{1}, [this] {
     alarmed_ = false;
-    logged_at_boundary(server_.host(), [this] { look(); });
+    server_.look([this] { look(); });
   });
 }
 

@@ -39,7 +39,7 @@ void Instance::look_soon() {
   if (looks_.exchange(true)) return; // a look that is to come sees this change, too
   const auto look = [this] {
     looks_ = false;
-    logged_at_boundary(server_.host(), [this] { identity_.look(); });
+    server_.look([this] { identity_.look(); });
     upkeep_.look_soon();
   };
   if (!server_.worker().post(look)) looks_ = false;

@@ -76,6 +76,16 @@ GrpcStatus Server::refuse(std::string_view text) const {
   return status_of(peerstream::not_leading(std::string{text}, leader()));
 }
 
+void Server::look(const std::function<void()>& body) const {
+  logged_at_boundary(host_, [&] {
+    try {
+      body();
+    } catch (const Failure& failure) {
+      if (failure.status() != SY_AGAIN && failure.status() != SY_REVOKED) throw;
+    }
+  });
+}
+
 Task<> Server::pause(std::chrono::nanoseconds time) {
   Signal over;
   worker_.at(Workers::Clock::now() + time, [&over] { over.give(); });

@@ -73,6 +73,10 @@ public:
   /// Refuses what only the leader does.
   [[nodiscard]] GrpcStatus refuse(std::string_view text) const;
 
+  /// Runs `body`, which reads the catalog for nobody, and logs what it throws; but not that the
+  /// catalog is being swapped, for the next one tells of itself.
+  void look(const std::function<void()>& body) const;
+
   /// Goes on after that time.
   [[nodiscard]] Task<> pause(std::chrono::nanoseconds time);
 

@@ -25,7 +25,7 @@ const auto& addresses_in(const messages::Peering& peering) {
 } // namespace
 
 void Upkeep::look_soon() {
-  server_.worker().post([this] { logged_at_boundary(server_.host(), [this] { look(); }); });
+  server_.worker().post([this] { server_.look([this] { look(); }); });
 }
 
 void Upkeep::look() {
