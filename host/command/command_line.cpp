@@ -251,6 +251,18 @@ void add_peering(CLI::App& app, Order& order) {
     order.carry_out = [&order] { return peering_establish(order.target, order.peering); };
   });
 
+  const auto add_change = [&](const char* name, const char* what, auto* change) {
+    auto* command = add_to_peering(*peering, name, what, order);
+    command->add_option("services", wanted.services, "Names of services; '*': all there are")
+        ->type_name("SERVICE")
+        ->required();
+    command->callback([&order, change] {
+      order.carry_out = [&order, change] { return change(order.target, order.peering); };
+    });
+  };
+  add_change("export", "Share services with a peer", &peering_export);
+  add_change("unexport", "Share them with it no more", &peering_unexport);
+
   add_asking(*peering, "list", "List the peers, and how they are", order.target)
       ->callback([&order] { order.carry_out = [&order] { return peering_list(order.target); }; });
   add_to_peering(*peering, "read", "Show one peer, and what is shared", order)->callback([&order] {

@@ -127,6 +127,20 @@ ExitCode follow(const Target& target, const PeeringOrder& order, const std::stri
   }
 }
 
+ExitCode change_exports(const Target& target, const char* command, const PeeringOrder& order) {
+  auto asked = request(command, order);
+  asked["services"] = json::array(order.services.begin(), order.services.end());
+  return with_answer(target, asked, [&](const json::object& answer) {
+    if (target.output == Output::Json) {
+      print(answer);
+    } else {
+      const auto services = line(answer, "services");
+      print(order.name + " gets " + (services.empty() ? "nothing" : services) + "\n");
+    }
+    return kDone;
+  });
+}
+
 } // namespace
 
 ExitCode peering_generate_token(const Target& target, const PeeringOrder& order) {
@@ -178,6 +192,14 @@ ExitCode peering_read(const Target& target, const PeeringOrder& order) {
     }
     return kDone;
   });
+}
+
+ExitCode peering_export(const Target& target, const PeeringOrder& order) {
+  return change_exports(target, "peering.export", order);
+}
+
+ExitCode peering_unexport(const Target& target, const PeeringOrder& order) {
+  return change_exports(target, "peering.unexport", order);
 }
 
 ExitCode peering_delete(const Target& target, const PeeringOrder& order) {

@@ -12,6 +12,7 @@
 #include <iterator>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace switchyard::peering {
 
@@ -26,6 +27,15 @@ std::string text(const json::object& request, std::string_view key) {
   return value != nullptr && value->is_string() ? std::string{value->get_string()} : std::string{};
 }
 
+std::vector<std::string> texts(const json::object& request, std::string_view key) {
+  std::vector<std::string> texts;
+  if (const auto* list = request.if_contains(key); list != nullptr && list->is_array()) {
+    for (const auto& each : list->get_array())
+      if (each.is_string()) texts.emplace_back(each.get_string());
+  }
+  return texts;
+}
+
 std::chrono::seconds now() {
   return std::chrono::duration_cast<std::chrono::seconds>(
       std::chrono::system_clock::now().time_since_epoch());
@@ -34,10 +44,8 @@ std::chrono::seconds now() {
 Task<Answer> generate_token(const Management& management, json::object asked) {
   messages::GenerateTokenRequest request;
   request.set_peername(text(asked, "name"));
-  if (const auto* list = asked.if_contains("addresses"); list != nullptr && list->is_array()) {
-    for (const auto& each : list->get_array())
-      if (each.is_string()) request.add_serverexternaladdresses(std::string{each.get_string()});
-  }
+  for (const auto& address : texts(asked, "addresses"))
+    request.add_serverexternaladdresses(address);
   const auto reply = co_await management.run(&Management::generate_token, std::move(request));
   if (!reply) co_return reply.status();
   co_return json::object{{"token", (*reply).peeringtoken()}};
@@ -78,6 +86,16 @@ Task<Answer> remove(const Management& management, json::object asked) {
   co_return json::object{{"ok", true}};
 }
 
+Task<Answer> change_exports(const Management& management, json::object asked) {
+  ExportChange change{
+      text(asked, "name"), texts(asked, "services"), text(asked, "command") == "peering.export"};
+  const auto reply = co_await management.run(&Management::change_exports, std::move(change));
+  if (!reply) co_return reply.status();
+  json::array services((*reply).names.begin(), (*reply).names.end());
+  if ((*reply).all) services.emplace_back("*");
+  co_return json::object{{"services", std::move(services)}};
+}
+
 struct Order {
   std::string_view name;
   Task<Answer> (*carry_out)(const Management& management, json::object asked);
@@ -89,6 +107,8 @@ constexpr Order kOrders[] = {
     {"peering.read", read},
     {"peering.list", list},
     {"peering.delete", remove},
+    {"peering.export", change_exports},
+    {"peering.unexport", change_exports},
 };
 
 /// What an operator is told of a call that has failed.

@@ -1,6 +1,5 @@
 #include <plugins/peering/exported.hpp>
 #include <plugins/peering/records.hpp>
-#include <proto/consul/exported_services.hpp>
 #include <proto/consul/message.hpp>
 
 #include <algorithm>
@@ -23,6 +22,48 @@ void each_consumer(std::span<const std::byte> entry, Visit visit) {
     for (const auto& consumer : *service.consumers)
       if (!consumer.peer.empty()) visit(service.name, consumer.peer);
   }
+}
+
+auto is_peer(const ExportChange& change) {
+  return [peer = fold(change.peer)](const consul::ServiceConsumer& one) {
+    return fold(one.peer) == peer;
+  };
+}
+
+std::string
+add_exports(std::vector<consul::ExportedService>& services, const ExportChange& change) {
+  for (const auto& name : change.services) {
+    if (fold(name) == kServers)
+      return "the service consul is the servers themselves, and is never shared";
+    auto service = std::ranges::find(services, name, &consul::ExportedService::name);
+    if (service == services.end())
+      service = services.insert(service, {name, {}, std::vector<consul::ServiceConsumer>{}});
+    if (std::ranges::none_of(*service->consumers, is_peer(change)))
+      service->consumers->push_back({{}, change.peer, {}});
+  }
+  return {};
+}
+
+/// In whatever case it is written: the catalog finds the same instances.
+std::string
+remove_exports(std::vector<consul::ExportedService>& services, const ExportChange& change) {
+  std::set<std::string> named;
+  for (const auto& name : change.services)
+    named.insert(fold(name));
+  auto missing = named;
+  for (auto& service : services) {
+    if (std::ranges::none_of(*service.consumers, is_peer(change))) continue;
+    if (named.contains(fold(service.name))) {
+      std::erase_if(*service.consumers, is_peer(change));
+      missing.erase(fold(service.name));
+    } else if (service.name == kWildcard) {
+      return "'*' exports every service to " + change.peer +
+             ": export those that stay, and take that away";
+    }
+  }
+  if (!missing.empty()) return *missing.begin() + " is not exported to " + change.peer;
+  std::erase_if(services, [](const auto& service) { return service.consumers->empty(); });
+  return {};
 }
 
 /// How bad a check is; the worst one counts.
@@ -58,7 +99,7 @@ consul::List<consul::HealthCheck> summary_of(const consul::CheckServiceNode& ins
 Exported exported_to(std::span<const std::byte> entry, std::string_view peer) {
   Exported exported;
   each_consumer(entry, [&](std::string_view service, std::string_view consumer) {
-    if (fold(consumer) != fold(peer) || service.empty() || service == kServers) return;
+    if (fold(consumer) != fold(peer) || service.empty() || fold(service) == kServers) return;
     if (service == kWildcard) {
       exported.all = true;
     } else {
@@ -74,6 +115,13 @@ std::set<std::string> consumers_of(std::span<const std::byte> entry, std::string
     if (name == service || name == kWildcard) peers.emplace(peer);
   });
   return peers;
+}
+
+std::string change_exports(consul::ExportedServices& entry, const ExportChange& change) {
+  auto& services = entry.services ? *entry.services : entry.services.emplace();
+  for (auto& service : services)
+    if (!service.consumers) service.consumers.emplace();
+  return change.adds ? add_exports(services, change) : remove_exports(services, change);
 }
 
 hashicorp::consul::internal::peerstream::ExportedService

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <proto/consul/exported_services.hpp>
 #include <proto/consul/health.hpp>
 
 #include <consul/peerstream.pb.h>
@@ -32,6 +33,18 @@ struct Exported {
 /// The names of peers that a service is shared with.
 [[nodiscard]] std::set<std::string>
 consumers_of(std::span<const std::byte> entry, std::string_view service);
+
+/// An operator's change of what one peer gets.
+struct ExportChange {
+  std::string peer;
+  std::vector<std::string> services; ///< "*": all there are
+  bool adds = true;                  ///< else they are taken away
+};
+
+/// Makes the change in the config entry, and leaves the rest of that as it is. A sentence when the
+/// peer would not get what is asked for, or keep what is to be taken; `entry` is of no use then.
+[[nodiscard]] std::string
+change_exports(consul::ExportedServices& entry, const ExportChange& change);
 
 /// The instances of a service as another cluster gets them: without proxies and what belongs to
 /// Connect, with one check each that sums up theirs.

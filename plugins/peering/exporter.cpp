@@ -28,7 +28,7 @@ Task<std::set<std::string>> every_name(Server& server) {
     for (const auto& service : *reply.services)
       names.insert(service.name);
   }
-  names.erase("consul");
+  std::erase_if(names, [](const std::string& name) { return fold(name) == "consul"; });
   co_return names;
 }
 

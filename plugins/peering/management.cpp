@@ -6,6 +6,8 @@
 #include <plugins/peering/status.hpp>
 #include <plugins/peering/target.hpp>
 #include <plugins/peering/uuid.hpp>
+#include <proto/consul/config_entry.hpp>
+#include <proto/msgpack/reader.hpp>
 #include <proto/peerstream/token.hpp>
 
 #include <consul/peerstream.pb.h>
@@ -22,6 +24,7 @@ constexpr std::size_t kNameMax = 63;
 constexpr std::chrono::seconds kExchangeLimit{3};
 constexpr std::chrono::seconds kAttemptLimit{2};
 constexpr milliseconds kPause{150};
+constexpr int kWriteAttempts = 16; // of a config entry that others write too
 
 GrpcStatus invalid(std::string text) {
   return {SY_GRPC_INVALID_ARGUMENT, std::move(text), {}};
@@ -234,6 +237,34 @@ Management::remove(messages::PeeringDeleteRequest request) const {
   const auto outcome = co_await server_.propose(CommandType::PeeringWrite, write);
   if (!outcome) co_return failed(outcome);
   co_return messages::PeeringDeleteResponse{};
+}
+
+Task<GrpcResult<Exported>> Management::change_exports(ExportChange change) const {
+  if (change.services.empty()) co_return invalid("no service is named");
+  if (change.adds && !server_.records().peering_named(change.peer))
+    co_return invalid("no peer is named '" + change.peer + "'");
+  for (int attempt = 0; attempt < kWriteAttempts; ++attempt) {
+    consul::ExportedServices entry;
+    entry.name = "default";
+    if (const auto stored = server_.records().exported_services(); !stored.empty()) {
+      auto decoded = consul::decode<consul::ExportedServices>(stored);
+      if (!decoded) co_return failed({SY_INVALID, decoded.error().message()});
+      entry = *std::move(decoded);
+    }
+    if (auto wrong = peering::change_exports(entry, change); !wrong.empty())
+      co_return invalid(std::move(wrong));
+    consul::ConfigEntryRequest request;
+    request.kind = "exported-services";
+    request.op = "upsert-cas"; // with the index that the entry was read at
+    request.entry.bytes.clear();
+    consul::encode(entry, request.entry.bytes);
+    std::vector<std::byte> body;
+    consul::encode_config_entry(request, body);
+    const auto [outcome, reply] = co_await server_.call_bytes("ConfigEntry.Apply", std::move(body));
+    if (!outcome) co_return failed(outcome);
+    if (msgpack::Reader{reply}.boolean()) co_return exported_to(request.entry.bytes, change.peer);
+  }
+  co_return failed({SY_AGAIN, "others keep changing what is exported: ask again"});
 }
 
 Task<GrpcResult<messages::TrustBundleReadResponse>>

@@ -2,6 +2,7 @@
 
 #include <switchyard/grpc/status.hpp>
 
+#include <plugins/peering/exported.hpp>
 #include <plugins/peering/server.hpp>
 #include <plugins/peering/sessions.hpp>
 #include <proto/peerstream/token.hpp>
@@ -34,6 +35,8 @@ public:
   /// Of those that a service is shared with.
   Task<GrpcResult<messages::TrustBundleListByServiceResponse>>
   list_bundles(messages::TrustBundleListByServiceRequest request) const;
+  /// No method of the service: writes the config entry, and answers what the peer gets by it.
+  Task<GrpcResult<Exported>> change_exports(ExportChange change) const;
 
   /// Does one of the above, which `method` is, on the thread of peerings if this server leads. Any
   /// thread.

@@ -109,12 +109,13 @@ public:
     return decoded<Reply>(call_bytes(std::move(method), std::move(bytes)));
   }
 
-private:
+  /// The same for bodies that are no structures.
   using Answer = std::pair<Outcome, std::vector<std::byte>>;
+  [[nodiscard]] Task<Answer> call_bytes(std::string method, std::vector<std::byte> body);
 
+private:
   Task<Outcome>
   propose_all(CommandType command, std::vector<std::vector<std::byte>> bodies, Unwanted unwanted);
-  Task<Answer> call_bytes(std::string method, std::vector<std::byte> body);
 
   template <class Reply>
   static Task<std::pair<Outcome, Reply>> decoded(Task<Answer> call) {

@@ -2,6 +2,7 @@
 """Two clusters of ours share services: operators speak Debian's python3-grpcio, programs Go's net/rpc."""
 
 import base64
+import concurrent.futures
 import itertools
 import json
 import threading
@@ -137,6 +138,20 @@ class Operators(Peered):
         self.assertEqual(self.ask(here, "read", "nobody", expected=1), "switchyard: no peer is named 'nobody'\n")
         self.assertIn("--yes", self.ask(there, "delete", "here", expected=2))
         self.assertTrue(self.ask(there, "delete", "here", "--yes").endswith("here: gone\n"))
+
+    def test_services_are_exported_and_taken_back(self):
+        here, there = self.clusters()
+        leader = here.members[0]
+        self.establish(here, there)
+        here.register()
+        self.assertIn("no peer is named 'thera'", self.ask(leader, "export", "thera", "web", expected=1))
+        names = ["web", *(f"other{number}" for number in range(5))]
+        with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:  # none undoes another
+            list(pool.map(lambda name: self.ask(leader, "export", "there", name), names))
+        self.becomes({"web1": ["passing"]}, there)
+        self.assertEqual(self.ask(leader, "unexport", "there", *names[1:]), "there gets web\n")
+        self.assertEqual(json.loads(self.ask(leader, "unexport", "there", "web", "--json")), {"services": []})
+        self.becomes({}, there)
 
     def test_who_does_not_lead_says_who_does(self):
         cluster = Cluster(self, 3)

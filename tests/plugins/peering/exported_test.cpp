@@ -96,5 +96,37 @@ TEST(PeeringExported, LeavesOutWhatIsNobodyElses) {
   EXPECT_FALSE(message.nodes(0).node().has_raftindex());
 }
 
+TEST(PeeringExports, AreChangedForOnePeerAlone) {
+  using Services = std::vector<consul::ExportedService>;
+  const Services before{
+      service("web", {"west", "east"}), service("db", {"West"}), service("*", {"all"})};
+
+  const struct {
+    ExportChange change;
+    Services after;
+    const char* refusal = "";
+  } kCases[] = {
+      {{"west", {"web", "db"}}, before},
+      {{"east", {"db", "api", "api"}},
+       {before[0], service("db", {"West", "east"}), before[2], service("api", {"east"})}},
+      {{"west", {"WEB", "db", "db"}, false}, {service("web", {"east"}), before[2]}},
+      {{"all", {"web", "*"}, false}, {}, "web is not exported to all"},
+      {{"all", {"*"}, false}, {before[0], before[1]}},
+      {{"east", {"db"}, false}, {}, "db is not exported to east"},
+      {{"all", {"web"}, false}, {}, "'*' exports every service to all"},
+      {{"west", {"Consul"}}, {}, "the service consul is"},
+  };
+
+  for (const auto& [change, after, refusal] : kCases) {
+    SCOPED_TRACE(change.peer + " " + change.services.front());
+    consul::ExportedServices changed;
+    changed.services = before;
+    const auto said = change_exports(changed, change);
+    EXPECT_THAT(said, testing::StartsWith(refusal));
+    EXPECT_EQ(said.empty(), !after.empty());
+    EXPECT_TRUE(!said.empty() || changed.services == after);
+  }
+}
+
 } // namespace
 } // namespace switchyard::peering
