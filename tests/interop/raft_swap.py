@@ -223,6 +223,13 @@ class Swap(unittest.TestCase):
         command("reload", "--socket", node.server.socket)
         node.server.wait_for_line(f"the cluster knows this server at {node.address}, but .* 127.0.0.1:1")
 
+    def test_so_are_founders_that_come_too_late(self):
+        node = Ours("s1", self.directory).start(bootstrap=True)
+        node.stop()
+        node.founders = [node, Ours("s2", self.directory)]
+        self.addCleanup(node.start().kill)
+        node.server.wait_for_line("has a cluster of one already")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -23,7 +23,8 @@ bool has_port(std::string_view address) {
 
 void read_address(settings::Table& table, std::string& into) {
   table.read("address", into);
-  if (!has_port(into)) table.refuse("address", "\"host:port\", what other servers dial");
+  if (!has_port(into) || into.starts_with("0.0.0.0:") || into.starts_with("[::]:"))
+    table.refuse("address", "\"host:port\", what other servers dial");
 }
 
 raftwire::Server read_founder(settings::Table& table) {

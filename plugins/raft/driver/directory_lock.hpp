@@ -21,7 +21,8 @@ class DirectoryLock {
 public:
   /// Makes the directory (0700) if only that is missing. Throws Failure.
   explicit DirectoryLock(const std::string& path) {
-    if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) fail("cannot make ", path);
+    if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
+      fail("config.data_dir: cannot make ", path);
     const auto name = path + "/lock";
     fd_ = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd_ < 0) fail("cannot open ", name);

@@ -38,6 +38,12 @@ void Node::begin(const raftwire::Configuration& founders) {
   begin([&] {
     open_directory();
     open_core(0);
+    if (founders.servers.size() > 1 && core_->configurations().latest().servers.size() == 1) {
+      host_.log(
+          SY_LOG_WARN,
+          "config.bootstrap names several founders, but the data directory has a cluster of one "
+          "already, which stays: \"switchyard cluster add\" takes empty servers in");
+    }
     if (!is_blank() || founders.servers.empty()) return;
     core_.reset();
     found(founders);

@@ -48,6 +48,8 @@ TEST(RaftConfig, SaysWhatItDoesNotTake) {
       {R"({"node":""})", "config.node: must be a text of 1 to 1024 bytes"},
       {R"({"node":"s","adress":"a:1"})", "config.adress: no such key; known are address, "},
       {R"({"node":"s","address":"a"})", "config.address: must be \"host:port\""},
+      {R"({"node":"s","address":"0.0.0.0:8300"})", "config.address: must be \"host:port\""},
+      {R"({"node":"s","address":"[::]:8300"})", "config.address: must be \"host:port\""},
       {R"({"node":"s","address":"a:0"})", "config.address: must be \"host:port\""},
       {R"({"node":"s","address":"a:70000"})", "config.address: must be \"host:port\""},
       {R"({"node":"s","heartbeat_timeout":5})", "config.heartbeat_timeout: must be a duration"},
