@@ -55,7 +55,9 @@ void add_check(CLI::App& parent, CheckOrder& wanted, std::function<ExitCode()>& 
 
 void add_json(CLI::App& command, Output& output) {
   command.add_flag_callback(
-      "--json", [&output] { output = Output::Json; }, "Print one line of JSON for machines");
+      "--json",
+      [&output] { output = Output::Json; },
+      "Print JSON for machines, an object a line; the last is the answer");
 }
 
 void add_author_commands(

@@ -60,7 +60,7 @@ std::string peers_text(const json::object& answer) {
   } else if (
       leader != nullptr && leader->is_object() && text(leader->get_object(), "address").empty()) {
     shown += "no leader is known: a majority of the servers has to run and to reach each other "
-             "(\"switchyard status\" and the log say what this one lacks). If it is lost for good, "
+             "(the log says whom this one cannot reach, and why). If it is lost for good, "
              "see \"switchyard cluster recover\"\n";
   }
   const auto* machine = answer.if_contains("state_machine");
@@ -152,7 +152,8 @@ catch_up(const Target& target, const std::string& id, std::uint64_t index, std::
     if (now - begun > kCatchingUp) return give_up("it does not catch up; ask again later");
     if (now - told < kTell || target.output != Output::Text) continue;
     told = now;
-    const auto has = id + " has " + std::to_string(member->match) + " of " + std::to_string(index);
+    const auto has = id + " has " + std::to_string(std::min(member->match, index)) + " of " +
+                     std::to_string(index);
     std::fprintf(stderr, "%s entries\n", has.c_str());
   }
 }
@@ -176,6 +177,17 @@ ExitCode try_without_vote(const Target& target, const ClusterOrder& order, bool 
   if (is_member) return refuse({});
   return with_any_answer(
       target, {{"command", "cluster.remove"}, {"id", order.id}}, kOutOfStep, refuse);
+}
+
+/// Why the leader of `members` cannot hand over to `id`, or to anybody if that is empty.
+std::string no_successor(const std::vector<Member>& members, const std::string& id) {
+  const auto could = [](const Member& member) { return member.voter && !member.leader; };
+  if (id.empty()) return std::ranges::any_of(members, could) ? "" : "there is no other voter";
+  const auto named = std::ranges::find(members, id, &Member::id);
+  if (named == members.end())
+    return "no server is called " + id + ": see \"switchyard cluster peers\"";
+  if (named->leader) return id + " leads already";
+  return named->voter ? "" : id + " has no vote: \"switchyard cluster add\" gives it one";
 }
 
 } // namespace
@@ -221,10 +233,15 @@ ExitCode cluster_add(const Target& target, const ClusterOrder& order) {
 }
 
 ExitCode cluster_transfer(const Target& target, const ClusterOrder& order) {
-  return carry_out(
-      target,
-      {{"command", "cluster.transfer"}, {"id", order.id}},
-      order.id.empty() ? "another server leads" : order.id + " leads");
+  return with_peers(target, [&](const json::object& peers) {
+    const auto leads = text(peers, "role") == "leader"; // else the call says who does
+    const auto unfit = leads ? no_successor(members_in(peers), order.id) : std::string{};
+    if (!unfit.empty()) return report(target.output, kFailed, unfit);
+    return carry_out(
+        target,
+        {{"command", "cluster.transfer"}, {"id", order.id}},
+        order.id.empty() ? "another server leads" : order.id + " leads");
+  });
 }
 
 ExitCode cluster_snapshot(const Target& target) {

@@ -210,8 +210,10 @@ public:
     for (const auto& [key, value] : table_) {
       if (std::ranges::find(known_, key.str()) != known_.end()) continue;
       const auto near = nearest(key.str(), known_);
-      const auto right =
+      auto right =
           near.empty() ? "this table takes " + join(known_) : "did you mean " + quoted(near) + "?";
+      // It is the one that the shipped file has above the tables that are commented out.
+      if (near.empty() && path_ == "host") right += "; is the [table] of this key commented out?";
       problems_.push_back({line_of(key.source()), path_to(key.str()), "no such key; " + right});
     }
   }

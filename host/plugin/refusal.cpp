@@ -294,7 +294,8 @@ constexpr std::array kSentences{
         ReloadExclusive,
         "is exclusive, like plugin {}, which is to change too, and a reload hands over one of "
         "them: "
-        "reload with the change of one, then with that of the other"},
+        "reload with the change of one, then with that of the other, or \"plugin swap\" one of "
+        "them first"},
     Sentence{
         ReloadTwin,
         "is exclusive and still runs as plugin {}: add it once that has been removed and has left "

@@ -215,10 +215,12 @@ net::awaitable<sy_status> start_tls(Dial& dial) {
   const auto status = co_await handshake(*dial.connection, std::move(session));
   if (status == SY_TIMED_OUT)
     co_return dial.fail(status, "no TLS handshake with " + dial.address + " in time");
-  if (status != SY_OK)
-    co_return dial.fail(
-        SY_REFUSED,
-        "TLS handshake with " + dial.address + " failed: " + dial.connection->tls()->error());
+  if (status != SY_OK) {
+    std::string why = dial.connection->tls()->error();
+    if (why.ends_with("hostname mismatch"))
+      why += ": its certificate is not one for " + dial.server_name;
+    co_return dial.fail(SY_REFUSED, "TLS handshake with " + dial.address + " failed: " + why);
+  }
   const auto selected = dial.connection->tls()->alpn();
   const bool taken = selected == dial.alpn || (selected.empty() && dial.tls == SY_DIAL_OFFER);
   if (offers_alpn(dial.tls) && !taken)

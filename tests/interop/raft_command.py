@@ -37,6 +37,8 @@ class ClusterCommand(unittest.TestCase):
 
             other = next(node for node in cluster.nodes if node is not first)
             self.assertIn("does not lead", self.on(other, "transfer", expected=1))
+            self.assertIn("no server is called s9", self.on(first, "transfer", "s9", expected=1))
+            self.assertIn("leads already", self.on(first, "transfer", first.name, expected=1))
             self.on(first, "transfer", other.name)
             until(lambda: cluster.leader() is other, cluster.states)
 

@@ -56,7 +56,9 @@ Machine::Machine(
   std::error_code error;
   fs::create_directory(directory_, error);
   if (!error) fs::permissions(directory_, fs::perms::owner_all, error);
-  if (error) throw Failure{SY_INVALID, "cannot make " + directory_ + ": " + error.message()};
+  if (error)
+    throw Failure{
+        SY_INVALID, "config.data_dir: cannot make " + directory_ + ": " + error.message()};
   name_ = open_current(directory_);
   store_ = open(name_);
   add_tables(*store_);

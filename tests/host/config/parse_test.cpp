@@ -187,6 +187,10 @@ TEST(Parse, NamesFileLineKeyAndWhatWouldBeRight) {
       {"answer = 42",
        "p.toml:1: answer: no such key; this table takes host, tls, limits, swap, listener, "
        "plugin\n"},
+      {"[host]\n# [tls]\nca = \"ca.pem\"",
+       "p.toml:3: host.ca: no such key; this table takes data_dir, plugin_dir, control_socket, "
+       "loops, "
+       "log_level, on_plugin_failure, trusted_keys; is the [table] of this key commented out?\n"},
       {"[limits]\n\nhandshake_timout = \"5s\"",
        "p.toml:3: limits.handshake_timout: no such key; did you mean \"handshake_timeout\"?\n"},
       {"[limits]\nhandshake_timeout = 5",

@@ -342,7 +342,10 @@ TEST_F(Dial, SpeaksTlsWithAServerOfOurs) {
   EXPECT_EQ(tag, SY_DIAL_NO_TAG) << "the server reads no inner tag";
 
   EXPECT_EQ(dial(SY_DIAL_TLS, address, "server.dc2.consul"), SY_REFUSED);
-  EXPECT_EQ(text, "TLS handshake with " + address + " failed: hostname mismatch");
+  EXPECT_EQ(
+      text,
+      "TLS handshake with " + address +
+          " failed: hostname mismatch: its certificate is not one for server.dc2.consul");
   EXPECT_EQ(dial(SY_DIAL_ALPN, address), SY_REFUSED); // no plugin, so no name is routed
   EXPECT_NE(text.find("no application protocol"), std::string::npos) << text;
 }
