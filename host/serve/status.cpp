@@ -110,7 +110,8 @@ json::object Server::status() const {
 
   json::array warnings;
   if (const auto outdated = in_use_.tls->outdated(std::time(nullptr)); !outdated.empty())
-    warnings.emplace_back(outdated + ": clients refuse this server; renew it and reload");
+    warnings.emplace_back(
+        outdated + ": clients refuse this server; renew it and reload, or set the clock right");
 
   const auto uptime = std::chrono::steady_clock::now() - started_;
   return {

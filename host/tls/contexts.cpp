@@ -266,7 +266,8 @@ std::string TlsContexts::untrusted() const {
   ERR_clear_error();
   if (trusted) return {};
   return std::string{"tls.certificate: servers that trust tls.ca will refuse it: "} +
-         X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()));
+         X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get())) +
+         "; take a server's certificate of that authority, with its intermediates behind it";
 }
 
 std::vector<std::string> TlsContexts::names() const {
