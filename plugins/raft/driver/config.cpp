@@ -24,7 +24,7 @@ bool has_port(std::string_view address) {
 void read_address(settings::Table& table, std::string& into) {
   table.read("address", into);
   if (!has_port(into) || into.starts_with("0.0.0.0:") || into.starts_with("[::]:"))
-    table.refuse("address", "\"host:port\", what other servers dial");
+    table.refuse("address", "\"host:port\", what other servers dial: not 0.0.0.0 or [::]");
 }
 
 raftwire::Server read_founder(settings::Table& table) {
