@@ -1,3 +1,4 @@
+#include <host/check/heap_gauge.hpp>
 #include <host/check/served.hpp>
 #include <host/control/client.hpp>
 #include <host/log/clean.hpp>
@@ -169,21 +170,34 @@ std::string Served::wait_until_ready() {
   }
 }
 
-ProcessState Served::state() const {
-  auto state = observe(process_);
-  if (!isolated_) return state;
+std::vector<pid_t> Served::processes() const {
+  if (!isolated_) return {process_};
   const auto asked = plugin();
-  const auto* process = asked.if_contains("process");
-  if (process == nullptr) return state; // it has gone, which is seen elsewhere
-  const auto its = observe(process->at("pid").to_number<pid_t>());
+  const auto* its = asked.if_contains("process");
+  if (its == nullptr) return {process_}; // it has gone, which is seen elsewhere
+  return {process_, its->at("pid").to_number<pid_t>()};
+}
+
+ProcessState Served::state() const {
   const auto add = [](std::vector<std::string>& all, const std::vector<std::string>& more) {
     all.insert(all.end(), more.begin(), more.end());
     std::ranges::sort(all);
   };
-  add(state.descriptors, its.descriptors);
-  add(state.threads, its.threads);
-  state.resident += its.resident;
+  ProcessState state;
+  for (const auto process : processes()) {
+    const auto its = observe(process);
+    add(state.descriptors, its.descriptors);
+    add(state.threads, its.threads);
+    state.resident += its.resident;
+  }
   return state;
+}
+
+std::uint64_t Served::allocated() const {
+  std::uint64_t bytes = 0;
+  for (const auto process : processes())
+    bytes += read_heap_gauge(directory_, process);
+  return bytes;
 }
 
 ProcessState Served::settled(const ProcessState& before) const {

@@ -63,6 +63,9 @@ public:
   /// ends a moment after it has answered.
   [[nodiscard]] ProcessState settled(const ProcessState& before) const;
 
+  /// Bytes that the same have from malloc() and have not freed.
+  [[nodiscard]] std::uint64_t allocated() const;
+
   /// The plugin's part of the status; null when the server does not answer.
   [[nodiscard]] boost::json::object plugin() const;
 
@@ -109,6 +112,7 @@ public:
 private:
   Served() = default;
 
+  [[nodiscard]] std::vector<pid_t> processes() const;
   [[nodiscard]] std::string log() const;
   [[nodiscard]] std::string verdict(int wait_status) const;
   [[nodiscard]] std::string wait_until_ready();

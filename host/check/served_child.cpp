@@ -1,3 +1,4 @@
+#include <host/check/heap_gauge.hpp>
 #include <host/check/served.hpp>
 #include <host/serve/run.hpp>
 
@@ -8,6 +9,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
 #include <iterator>
 #include <string>
@@ -43,6 +45,8 @@ int serve_on_trial() {
   const std::string text{std::istreambuf_iterator<char>{std::cin}, {}};
   const auto request = json::parse(text);
   if (request.at("parent") != ::getppid()) return EXIT_FAILURE; // it had died before prctl()
+
+  offer_heap_gauges(std::filesystem::current_path());
 
   Config config;
   config.file = kTrialFile;

@@ -19,7 +19,7 @@ constexpr std::size_t kTogether = 50;  ///< connections open at once
 constexpr std::size_t kWarmRounds = 8; ///< rounds until pools and buffers have grown
 constexpr auto kSettle = 10s;
 constexpr std::uint64_t kLeftMax = 128U << 10; ///< bytes that a series of connections may leave
-constexpr int kLeakSeries = 4; ///< a pool or an arena grows in one series, a leak in every one
+constexpr int kLeakSeries = 8;                 ///< a pool grows in some series, a leak in every one
 constexpr std::size_t kNonsenseMax = 4096;
 
 /// What one connection does, the `at`-th of all; it may still be open when that returns.
@@ -64,12 +64,12 @@ void under(
 
   if (!come_and_leave(kWarmRounds * kTogether)) return;
   const auto before = served->state();
+  auto earlier = served->allocated();
   if (!come_and_leave(trial.connections)) return;
   const auto after = served->settled(before);
   if (!alive()) return;
   judge_growth(before, after, trial.connections, "connection", result);
-  auto earlier = before.resident;
-  auto later = after.resident;
+  auto later = served->allocated();
   for (int series = 1; later > earlier + kLeftMax; ++series) {
     if (series == kLeakSeries) {
       result.find(
@@ -79,7 +79,7 @@ void under(
       break;
     }
     if (!come_and_leave(trial.connections)) return;
-    earlier = std::exchange(later, served->state().resident);
+    earlier = std::exchange(later, served->allocated());
   }
   served->signal(SIGTERM);
   judge_end(*served, plugin, when, result);

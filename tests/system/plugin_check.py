@@ -104,6 +104,9 @@ class GoodPlugins(unittest.TestCase):
     def test_one_that_closes_at_once(self):
         self.passes(FAULTY / "faulty_good.so")
 
+    def test_one_that_touches_ever_other_pages_of_what_it_frees(self):
+        self.passes(FAULTY / "faulty_reuses_memory.so")
+
 
 class BadPlugins(unittest.TestCase):
     def test_hear_what_is_wrong(self):
@@ -142,6 +145,10 @@ class BadPlugins(unittest.TestCase):
         self.assertEqual(list(findings(report)), ["life"])
         (finding,) = findings(report)["life"]
         self.assertRegex(finding, FAULTS["keeps_ticking"][1])
+
+    def test_memory_is_found_in_a_process_of_its_own_too(self):
+        _, report = check(FAULTY / "faulty_leaves_memory_each.so", "--quick", "--isolated")
+        self.assertRegex(findings(report)["connections"][0], FAULTS["leaves_memory_each"][1])
 
     def test_what_cannot_be_isolated_hears_of_the_option(self):
         _, report = check(server.PLUGINS / "netrpc.so", "--quick", "--isolated")

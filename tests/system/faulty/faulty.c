@@ -122,6 +122,11 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   static void* volatile left; /* or the compiler leaves it out */
   left = malloc(2048);
   memset(left, 1, 2048);
+#elif defined(REUSES_MEMORY) /* no fault: ever more is resident, and nothing is left */
+  static size_t used;
+  volatile char* const buffer = malloc(3 << 20);
+  buffer[__atomic_fetch_add(&used, 1024, __ATOMIC_RELAXED) % (3 << 20)] = 1;
+  free((void*)buffer);
 #elif defined(GOES_ON) || defined(STAYS_CLOSED)
   const sy_bytes answer = {"ok\n", 3};
   size_t written = 0;
