@@ -32,6 +32,10 @@ struct Limits {
 
   /// ... and the session ends when then nothing comes for this long.
   std::chrono::nanoseconds keepalive_timeout = std::chrono::seconds{10};
+
+  /// Bytes a second. A ping waits behind the request before it: its limit is longer by what that
+  /// takes at this rate, by keepalive_interval at most.
+  std::uint32_t slowest_link = 8 * 1024;
 };
 
 } // namespace switchyard::yamux

@@ -99,6 +99,7 @@ boost::system::result<void> Session::on_stream_frame(const Header& header, Event
     if (stream.peer_finished && header.length > 0) return Error::DataAfterFinish;
     if (header.length > stream.receive_window) return Error::WindowExceeded;
     stream.receive_window -= header.length;
+    stream.unanswered = 0;
     payload_stream_ = id;
     finish_after_payload_ = header.has(Flag::Fin);
     if (payload_left_ == 0) on_payload_end(events);
@@ -232,6 +233,7 @@ std::size_t Session::write(std::uint32_t id, std::span<const std::byte> bytes) {
   if (count > 0) {
     output_.append_data(id, bytes.first(count));
     stream.send_window -= static_cast<std::uint32_t>(count);
+    stream.unanswered = std::min(stream.unanswered + static_cast<std::uint32_t>(count), kWindow);
   }
   if (count < bytes.size()) {
     stream.wants_to_write = true;
@@ -318,8 +320,18 @@ boost::system::result<void> Session::advance(std::chrono::nanoseconds now) {
 
   put(FrameType::Ping, bits(Flag::Syn), 0, next_ping_++);
   probing_ = true;
-  deadline_ = now + limits_->keepalive_timeout;
+  deadline_ = now + limits_->keepalive_timeout + time_for_requests();
   return {};
+}
+
+/// Of the largest one alone: once that has arrived the peer answers it, or grants more.
+std::chrono::nanoseconds Session::time_for_requests() const noexcept {
+  std::uint32_t largest = 0;
+  for (const auto& stream : streams_) {
+    if (!stream.opened_by_peer) largest = std::max(largest, stream.unanswered);
+  }
+  const std::chrono::nanoseconds needed = std::chrono::seconds{largest / limits_->slowest_link};
+  return std::min(needed, limits_->keepalive_interval);
 }
 
 void Session::expect(std::chrono::nanoseconds now) noexcept {

@@ -106,7 +106,8 @@ private:
     std::uint32_t id;
     std::uint32_t send_window = kWindow;    ///< bytes the peer lets us send
     std::uint32_t receive_window = kWindow; ///< bytes we let the peer send
-    std::uint32_t grantable = 0; ///< consumed but not granted; receive_window + it <= kWindow
+    std::uint32_t grantable = 0;  ///< consumed but not granted; receive_window + it <= kWindow
+    std::uint32_t unanswered = 0; ///< written since the peer's last data; kWindow at most
     bool opened_by_peer = false;
     bool acknowledged = false; ///< the ACK was sent, or has come
     bool finished = false;     ///< we sent FIN
@@ -119,6 +120,7 @@ private:
   Stream& insert(std::uint32_t id);
   void erase(std::uint32_t id);
   void acknowledge(Stream& stream) noexcept;
+  [[nodiscard]] std::chrono::nanoseconds time_for_requests() const noexcept;
   void put(FrameType type, std::uint16_t flags, std::uint32_t id, std::uint32_t length);
 
   boost::system::result<void> on_frame(const Header& header, Events& events);

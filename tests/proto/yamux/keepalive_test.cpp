@@ -71,6 +71,23 @@ TEST(YamuxKeepAlive, PingsSoonWhenNothingFollowsARequest) {
   EXPECT_EQ(kept.session.advance(122s).error(), Error::KeepAliveTimeout);
 }
 
+TEST(YamuxKeepAlive, GivesAPingTheTimeThatTheRequestBeforeItTakesOnASlowLink) {
+  const auto limit = [](std::size_t asked, bool answered) {
+    Kept kept;
+    const auto stream = kept.session.open().value();
+    EXPECT_EQ(kept.session.write(stream, Bytes(asked)), asked);
+    static_cast<void>(kept.session.take_output());
+    if (answered) kept.hear(data(stream, "a", flags({Flag::Ack})));
+    kept.session.expect(110s);
+    EXPECT_TRUE(kept.session.advance(112s));
+    return kept.session.deadline() - 112s;
+  };
+  EXPECT_EQ(limit(8'000, false), 10s);
+  EXPECT_EQ(limit(80 * 1024, false), 20s);
+  EXPECT_EQ(limit(255 * 1024, false), 40s);
+  EXPECT_EQ(limit(80 * 1024, true), 10s);
+}
+
 TEST(YamuxKeepAlive, DoesNotWhenSomethingDoes) {
   Kept kept;
   kept.session.expect(110s);
