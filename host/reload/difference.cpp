@@ -87,9 +87,27 @@ void compare_settings(const Config& before, const Config& after, Difference& fou
   }
 }
 
-bool same(const ListenerConfig& a, const ListenerConfig& b) {
-  return a.name == b.name && same_sockets(a, b) && a.protocol == b.protocol && a.tls == b.tls &&
-         a.verify_incoming == b.verify_incoming && a.insecure == b.insecure;
+std::vector<Setting> settings(const ListenerConfig& listener) {
+  return {
+      {"protocol", '"' + listener.protocol + '"'},
+      {"tls", text(listener.tls)},
+      {"verify_incoming", text(listener.verify_incoming)},
+      {"insecure", text(listener.insecure)}};
+}
+
+void compare_listener(
+    const ListenerConfig& before, const ListenerConfig& after, Difference& found) {
+  Change change{"listener", after.name, "changed", before.address, after.address};
+  auto same = same_sockets(before, after);
+  const auto old = settings(before);
+  const auto now = settings(after);
+  for (std::size_t i = 0; i < now.size(); ++i) {
+    if (now[i].value == old[i].value) continue;
+    same = false;
+    change.from += ' ' + std::string{old[i].key} + '=' + old[i].value;
+    change.to += ' ' + std::string{now[i].key} + '=' + now[i].value;
+  }
+  if (!same) found.changes.push_back(std::move(change));
 }
 
 void compare_listeners(const Config& before, const Config& after, Difference& found) {
@@ -101,9 +119,8 @@ void compare_listeners(const Config& before, const Config& after, Difference& fo
     const auto* old = named(before, listener.name);
     if (old == nullptr) {
       found.changes.push_back({"listener", listener.name, "added", "", listener.address});
-    } else if (!same(*old, listener)) {
-      found.changes.push_back(
-          {"listener", listener.name, "changed", old->address, listener.address});
+    } else {
+      compare_listener(*old, listener, found);
     }
   }
   for (const auto& listener : before.listeners) {

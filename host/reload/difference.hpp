@@ -14,8 +14,9 @@ struct Change {
   std::string what;   ///< "plugin", "listener" or "setting"
   std::string name;   ///< of the plugin or listener; of a setting its key, "limits.spin"
   std::string change; ///< "added", "removed", "changed", "swapped" or "rerouted"
-  std::string
-      from{}; ///< of a setting its value, of a listener its address, of a plugin its version
+  /// Of a setting its value, of a listener its address and the keys that differ, of a plugin its
+  /// version.
+  std::string from{};
   std::string to{};
 
   friend bool operator==(const Change&, const Change&) = default;
