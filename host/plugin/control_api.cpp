@@ -94,6 +94,7 @@ OrRefusal<void> ControlApi::drain(std::uint64_t deadline, std::shared_ptr<DrainE
 }
 
 OrRefusal<void> ControlApi::abort_all() {
+  if (instance_ == nullptr) return {};
   return call("abort_all()", [table = table_, of = instance_](sy_error*) -> sy_status {
     table->abort_all(of);
     return SY_OK;
@@ -101,12 +102,14 @@ OrRefusal<void> ControlApi::abort_all() {
 }
 
 OrRefusal<void> ControlApi::stop() {
+  if (instance_ == nullptr) return {};
   return call("stop()", [table = table_, of = instance_](sy_error* error) {
     return table->stop(of, error);
   });
 }
 
 OrRefusal<void> ControlApi::destroy() {
+  if (instance_ == nullptr) return {};
   auto destroyed = call("destroy()", [table = table_, of = instance_](sy_error*) -> sy_status {
     table->destroy(of);
     return SY_OK;

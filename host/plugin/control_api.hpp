@@ -44,6 +44,7 @@ public:
   /// `deadline` as sy_loops.now(). The plugin may reach `end` until it is destroyed.
   [[nodiscard]] OrRefusal<void> drain(std::uint64_t deadline, std::shared_ptr<DrainEnd> end);
 
+  // These three call nothing when init has made no instance.
   [[nodiscard]] OrRefusal<void> abort_all();
   [[nodiscard]] OrRefusal<void> stop();
   [[nodiscard]] OrRefusal<void> destroy();

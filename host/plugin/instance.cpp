@@ -192,7 +192,6 @@ struct Instance::State {
 
   /// stop and destroy; a clause when the instance is not known to have ended.
   std::optional<std::string> end_instance() {
-    if (plugin->instance() == nullptr) return std::nullopt;
     if (const auto stopped = plugin->stop(); !stopped) return stopped.error().text;
     const auto forgotten = services->stopped(std::chrono::steady_clock::now() + limit);
     const auto closed = close_connections(); // or they would lead to what is freed now

@@ -4,9 +4,12 @@
 #include <switchyard/plugin.h>
 
 #undef NDEBUG
+#include <sys/socket.h>
+
 #include <assert.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +35,19 @@ static void* run_on(void* context) {
   return context;
 }
 
+#if defined(ADOPTS_AND_FAILS)
+static sem_t adopted;
+
+static void adopt_one(void* context) {
+  const sy_instance* const instance = context;
+  sy_connection* connection = NULL;
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0)
+    (void)instance->loops->adopt(instance->host, ends[0], &connection);
+  sem_post(&adopted);
+}
+#endif
+
 static sy_status init(const sy_host* host, sy_string config, sy_instance** made, sy_error* error) {
   (void)config, (void)error, (void)run_on;
   *made = calloc(1, sizeof **made);
@@ -46,6 +62,11 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
 #elif defined(LEAVES_A_THREAD)
   pthread_t thread;
   if (pthread_create(&thread, NULL, run_on, NULL) != 0) return SY_INTERNAL;
+#elif defined(ADOPTS_AND_FAILS)
+  sem_init(&adopted, 0, 0);
+  if ((*made)->loops->post(host, 0, adopt_one, *made) == SY_OK) sem_wait(&adopted);
+  free(*made);
+  return SY_INTERNAL;
 #endif
   return SY_OK;
 }
@@ -163,7 +184,7 @@ drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* contex
 }
 
 static void abort_all(sy_instance* instance) {
-  (void)instance;
+  assert(instance != NULL);
 }
 
 static sy_status stop(sy_instance* instance, sy_error* error) {
