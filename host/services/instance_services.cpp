@@ -173,8 +173,9 @@ std::string InstanceServices::leftovers(std::chrono::steady_clock::time_point de
   count(left, timers, "timer");
   count(left, posts, "post");
   count(left, threads.reap(deadline), "thread");
-  count(left, shared.interfaces.close_all(this), "lease");
+  count(left, shared.interfaces.leases_of(this), "lease");
   count(left, shared.journal.running(this), "call");
+  if (left.empty()) shared.interfaces.close_all(this); // or what is left may still use them
   return left;
 }
 

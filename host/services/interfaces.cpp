@@ -187,16 +187,21 @@ void Interfaces::close(sy_interface* handle) noexcept {
   handle->closed = true;
 }
 
-std::size_t Interfaces::close_all(const void* owner) {
+std::size_t Interfaces::leases_of(const void* owner) const {
   const std::lock_guard lock{state_->quiescence.mutex};
   std::size_t leases = 0;
   for (const auto& handle : state_->handles) {
-    if (handle->owner != owner) continue;
-    handle->closed = true;
-    leases += handle->out();
+    if (handle->owner == owner) leases += handle->out();
+  }
+  return leases;
+}
+
+void Interfaces::close_all(const void* owner) {
+  const std::lock_guard lock{state_->quiescence.mutex};
+  for (const auto& handle : state_->handles) {
+    if (handle->owner == owner) handle->closed = true;
   }
   state_->free_closed();
-  return leases;
 }
 
 sy_status Interfaces::acquire(sy_interface* handle, sy_lease* lease) noexcept {

@@ -64,8 +64,11 @@ public:
       std::string_view id,
       std::uint32_t min_minor = 0);
 
-  /// Closes every handle of `owner`. Returns how many leases of it are still out.
-  [[nodiscard]] std::size_t close_all(const void* owner);
+  /// How many leases `owner` has out.
+  [[nodiscard]] std::size_t leases_of(const void* owner) const;
+
+  /// Closes every handle of `owner`.
+  void close_all(const void* owner);
 
   /// The handle is freed later, once no lease on it is out.
   static void close(sy_interface* handle) noexcept;

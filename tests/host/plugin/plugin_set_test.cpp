@@ -169,6 +169,18 @@ TEST(PluginSet, RetainsWhatIsNotKnownToHaveEnded) {
   }
 }
 
+// The address sanitizer is the judge.
+TEST(PluginSet, LeavesItsHandlesToAThreadThatIsLeft) {
+  Yard yard;
+  RunningSet running{yard, {"clock", "leave_thread"}};
+  auto* handle = yard.services.interfaces.open(
+      &running["leave_thread"].services(), "leave_thread", "test.clock/1");
+  running.set->stop();
+  ASSERT_EQ(running["leave_thread"].state(), PluginState::Retained);
+  sy_lease lease{};
+  EXPECT_EQ(Interfaces::acquire(handle, &lease), SY_REVOKED);
+}
+
 TEST(PluginSet, RetainsWhatStillHasAConnection) {
   Yard yard;
   yard.config.limits.control_timeout = 4s; // how long it waits for the connection

@@ -44,7 +44,7 @@ TEST(Interfaces, LeadToTheProviderThatIsThereNow) {
   ASSERT_EQ(Interfaces::acquire(handle, &lease), SY_OK);
   EXPECT_EQ(lease.provider, &second);
   Interfaces::release(&lease);
-  EXPECT_EQ(interfaces.close_all(this), 0U);
+  EXPECT_EQ(interfaces.leases_of(this), 0U);
 }
 
 TEST(Interfaces, NameTheConsumerThatDoesNotLetGo) {
@@ -61,10 +61,10 @@ TEST(Interfaces, NameTheConsumerThatDoesNotLetGo) {
   EXPECT_THAT(interfaces.leased_by(kId, &lease), IsEmpty()) << "no such provider";
   EXPECT_THAT(interfaces.revoke(kId, &provider, in(0ms)), ElementsAre("catalog"));
   Interfaces::close(holds);
-  EXPECT_EQ(interfaces.close_all(this), 1U);
+  EXPECT_EQ(interfaces.leases_of(this), 1U);
   EXPECT_EQ(lease.provider, &provider) << "what it leads to is still there";
   Interfaces::release(&lease);
-  EXPECT_EQ(interfaces.close_all(this), 0U);
+  EXPECT_EQ(interfaces.leases_of(this), 0U);
 }
 
 TEST(Interfaces, WaitForALeaseThatIsStillOut) {
@@ -89,7 +89,7 @@ TEST(Interfaces, WaitForALeaseThatIsStillOut) {
   EXPECT_EQ(*provider, 1) << "the call under the lease was over before revoke() returned";
   provider.reset();
   consumer.join();
-  EXPECT_EQ(interfaces.close_all(this), 0U);
+  EXPECT_EQ(interfaces.leases_of(this), 0U);
 }
 
 // A replacement: both are there for a while, and the second can be taken back.
@@ -131,7 +131,7 @@ TEST(Interfaces, LeadToTheNewProviderWhileTheOldOneIsStillCalled) {
   EXPECT_THAT(interfaces.revoke(kId, &first, in(0ms)), IsEmpty());
   same = lease_on(&third);
   Interfaces::release(&same);
-  EXPECT_EQ(interfaces.close_all(this), 0U);
+  EXPECT_EQ(interfaces.leases_of(this), 0U);
 }
 
 // Under the address and thread sanitizers this is the proof that no consumer sees a provider that
@@ -186,7 +186,7 @@ TEST(Interfaces, NeverLeadToAProviderThatHasGone) {
 
   EXPECT_EQ(stale, 0U);
   EXPECT_GE(answered, 2000U);
-  EXPECT_EQ(interfaces.close_all(this), 0U);
+  EXPECT_EQ(interfaces.leases_of(this), 0U);
 }
 
 TEST(Interfaces, KeepAConsumerAwayUntilItIsLetThroughAgain) {
@@ -208,8 +208,8 @@ TEST(Interfaces, KeepAConsumerAwayUntilItIsLetThroughAgain) {
   interfaces.release_hold(this, kId);
   ASSERT_EQ(Interfaces::acquire(handle, &lease), SY_OK);
   Interfaces::release(&lease);
-  EXPECT_EQ(interfaces.close_all(this), 0U);
-  EXPECT_EQ(interfaces.close_all(&other), 0U);
+  EXPECT_EQ(interfaces.leases_of(this), 0U);
+  EXPECT_EQ(interfaces.leases_of(&other), 0U);
 }
 
 TEST(Interfaces, AreOpenedOnlyWhenTheManifestRequiresThem) {
