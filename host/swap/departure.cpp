@@ -4,6 +4,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -33,16 +34,17 @@ public:
         wanted_{std::move(wanted)},
         gone_{std::move(gone)},
         deadline_{context},
+        tell_{context},
         look_{context} {}
 
   void begin(const std::shared_ptr<net::io_context>& context) {
     generation_.settle_health();
+    tell_calls_after(limits_.drain_timeout / 2);
     const auto deadline = std::chrono::steady_clock::now() + limits_.drain_timeout;
     deadline_.expires_at(deadline);
     deadline_.async_wait([self = shared_from_this()](boost::system::error_code cancelled) {
       if (!cancelled) self->cut();
     });
-    tell_all_ = deadline - limits_.drain_timeout / 2;
     generation_.end_calls_soon(false);
     // The plugin may say it late, when nobody waits any more, and on any thread.
     generation_.drain(
@@ -57,14 +59,20 @@ public:
   }
 
 private:
+  /// Whether the plugin has said that it is done or not: it may wait for these very calls.
+  void tell_calls_after(std::chrono::milliseconds time) {
+    tell_.expires_after(time);
+    tell_.async_wait([self = shared_from_this()](boost::system::error_code cancelled) {
+      if (cancelled || self->wanted_.expired() || self->over_) return;
+      self->generation_.end_calls_soon(true);
+      self->tell_calls_after(std::max(self->limits_.drain_timeout / kTellAgain, kLookInterval));
+    });
+  }
+
   /// What others still call through its registrations ends first; when, only they know.
   void drained() {
     if (wanted_.expired() || over_) return;
     if (generation_.calls() == 0) return end();
-    if (const auto now = std::chrono::steady_clock::now(); now >= tell_all_) {
-      tell_all_ = now + limits_.drain_timeout / kTellAgain;
-      generation_.end_calls_soon(true);
-    }
     look_.expires_after(kLookInterval);
     look_.async_wait([self = shared_from_this()](boost::system::error_code cancelled) {
       if (!cancelled) self->drained();
@@ -83,6 +91,7 @@ private:
   void end() {
     if (wanted_.expired() || std::exchange(over_, true)) return;
     deadline_.cancel();
+    tell_.cancel();
     look_.cancel();
     generation_.stop();
     gone_();
@@ -93,8 +102,8 @@ private:
   const std::weak_ptr<const void> wanted_;
   const std::function<void()> gone_;
   net::steady_timer deadline_;
+  net::steady_timer tell_;
   net::steady_timer look_;
-  std::chrono::steady_clock::time_point tell_all_; ///< half through, and from then on
   bool over_ = false;
 };
 
