@@ -459,6 +459,10 @@ void Instance::end_calls_soon(bool all) {
   if (calls() != 0) state_->interfaces->end_calls_soon(all);
 }
 
+void Instance::take_no_calls() {
+  state_->interfaces->take_no_calls();
+}
+
 void Instance::take_share(std::uint32_t percent) {
   auto& s = *state_;
   BOOST_ASSERT(s.state == PluginState::Started);

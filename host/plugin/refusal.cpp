@@ -304,6 +304,10 @@ constexpr std::array kSentences{
         ReloadPinned,
         "provides {} to plugin {}, which wants it pinned and would start before the flip: reload "
         "with the change of this one first"},
+    Sentence{
+        ReloadRenamed,
+        "provides {} to plugin {}, whose on_swap would not be kept if plugin {} took its place: "
+        "keep the name and change its library"},
     Sentence{NotReloaded, "does not follow the configuration: {}"},
     Sentence{
         NothingToTakeBack,

@@ -124,6 +124,7 @@ enum class RefusalCode : std::uint8_t {
   ReloadExclusive,
   ReloadTwin,
   ReloadPinned,
+  ReloadRenamed,
   NotReloaded,
   NothingToTakeBack,
   NothingToCallOff,

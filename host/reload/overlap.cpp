@@ -10,17 +10,21 @@ namespace {
 
 using enum RefusalCode;
 
-/// What `fresh` provides in the place of `other`, which has another name, is swapped all the same.
-OrRefusal<void> takes_nothing_pinned(
+/// What `fresh` provides in the place of `other`, which has another name, changes hands without a
+/// swap: that does for users who only rebind.
+OrRefusal<void> may_take_users_of(
     const Generations& other,
     const Instance& fresh,
     std::span<const std::string> removed,
     const PluginSet& plugins) {
-  for (const auto& user : users_of(other, plugins, OnSwap::Pin)) {
+  for (const auto& user : users_of(other, plugins)) {
     const auto& name = user.plugin->name();
-    if (provides(*fresh.manifest(), user.interface) &&
-        std::ranges::find(removed, name) == removed.end())
+    if (user.on_swap == OnSwap::Rebind || !provides(*fresh.manifest(), user.interface) ||
+        std::ranges::find(removed, name) != removed.end())
+      continue;
+    if (user.on_swap == OnSwap::Pin)
       return refuse(SwapPinned, other.name(), {user.interface, name});
+    return refuse(ReloadRenamed, other.name(), {user.interface, name, fresh.name()});
   }
   return {};
 }
@@ -59,7 +63,7 @@ OrRefusal<void> may_overlap(
       }
       continue;
     }
-    if (fits) fits = takes_nothing_pinned(*plugin, fresh, removed, plugins);
+    if (fits) fits = may_take_users_of(*plugin, fresh, removed, plugins);
     const auto goes = std::ranges::find(removed, plugin->name()) != removed.end();
     if (fits && goes && !handed_over) fits = is_no_twin_of(serving, fresh);
   }

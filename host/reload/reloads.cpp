@@ -472,8 +472,9 @@ void Reloads::Reload::leave() {
   for (auto* plugin : parting) {
     if (std::ranges::find(plugins_.removed, plugin->name()) == plugins_.removed.end()) continue;
     reloads_.around.swaps.forget(*plugin);
-    if (plugin->serving().state() == PluginState::Serving)
-      reloads_.depart(*plugin, plugin->serving());
+    if (plugin->serving().state() != PluginState::Serving) continue;
+    plugin->serving().take_no_calls();
+    reloads_.depart(*plugin, plugin->serving());
   }
   around.plugins.sweep();
 }

@@ -262,6 +262,12 @@ void Journal::keep_aside(const void* owner) {
   state_->aside.push_back(owner);
 }
 
+void Journal::put_aside(const void* owner) {
+  keep_aside(owner);
+  for (const auto& registration : state_->select([&](const auto& r) { return r.owner == owner; }))
+    state_->unbind_from_all(*registration);
+}
+
 std::optional<std::string> Journal::exchange(const void* before, const void* after) {
   const auto gone = state_->select([&](const auto& r) { return r.owner == before; });
   const auto come = state_->select([&](const auto& r) { return r.owner == after; });

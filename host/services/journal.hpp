@@ -52,6 +52,9 @@ public:
   /// What `owner` adds from now on is kept aside: no registrar has it until exchange().
   void keep_aside(const void* owner);
 
+  /// The same, and what it has added before is unbound. Calls that run go on.
+  void put_aside(const void* owner);
+
   /// In one step of each registrar: what `before` (null: nobody) has registered is kept aside, and
   /// what `after` has kept aside is bound. Nothing, or a clause that says who does not take it:
   /// then all is as it was.

@@ -134,6 +134,26 @@ TEST_F(Reloading, KeepsAProviderThatIsPinnedOrIsAboutToBe) {
   EXPECT_THAT(reload(), HasSubstr("to plugin pins, which wants it pinned: stop"));
 }
 
+TEST_F(Reloading, PutsNoProviderOfAnotherNameUnderAUserThatHasRulesForASwap) {
+  start({{"clock", "clock"}, {"again", "alarm_restart"}, {"first", "alarm_drain_first"}});
+  write({{"watch", "clock_too"}, {"again", "alarm_restart"}});
+  EXPECT_THAT(reload(), HasSubstr("to plugin again, whose on_swap"));
+  write({{"watch", "clock_too"}, {"first", "alarm_drain_first"}});
+  EXPECT_THAT(reload(), HasSubstr("to plugin first, whose on_swap"));
+  write({{"watch", "clock_too"}});
+  EXPECT_EQ(reload(), "");
+}
+
+TEST_F(Reloading, LeadsNoMoreCallsToARegistrantThatIsRemovedWhileItDrains) {
+  start({{"clock", "clock"}, {"user", "alarm_drains_in_abort"}});
+  EXPECT_THAT(yard.services.metrics.text(), HasSubstr("\nswitchyard_clock_bindings 1"));
+  const auto& user = plugin("user").serving();
+  write({{"clock", "clock"}});
+  EXPECT_EQ(reload(), "");
+  EXPECT_EQ(user.state(), PluginState::Draining);
+  EXPECT_THAT(yard.services.metrics.text(), HasSubstr("\nswitchyard_clock_bindings 0"));
+}
+
 TEST_F(Reloading, LeavesEverythingWhenAnAddressIsTaken) {
   start({{"clock", "clock"}, {"user", "alarm_well"}, {"broken", "fail_in_init"}});
   EXPECT_EQ(plugin("broken").serving().state(), PluginState::Failed);
