@@ -92,6 +92,16 @@ Connection::Connection(ConnectionOwner& owner, ConnectionLimit::Slot slot, std::
 Connection::~Connection() = default;
 
 sy_status Connection::try_read(void* buffer, std::size_t capacity, std::size_t& transferred) {
+  const auto status = receive(buffer, capacity, transferred);
+  if (status == SY_OK && read_done_ != nullptr && tls_ != nullptr && tls_->has_pending()) {
+    // The rest of the record has left the socket, which a read in flight still waits for.
+    boost::system::error_code ignored;
+    descriptor_.cancel(ignored); // woken so, an operation looks for itself
+  }
+  return status;
+}
+
+sy_status Connection::receive(void* buffer, std::size_t capacity, std::size_t& transferred) {
   transferred = 0;
   if (within_process_) owner_.loop().share_turn();
   if (tls_ == nullptr) {
@@ -170,7 +180,7 @@ void Connection::readable() {
   if (read_cancelled_) return finish_read(expired_ ? SY_TIMED_OUT : SY_CANCELLED, 0);
   if (read_buffer_ == nullptr) return finish_read(SY_OK, 0);
   std::size_t transferred = 0;
-  const auto status = try_read(read_buffer_, read_capacity_, transferred);
+  const auto status = receive(read_buffer_, read_capacity_, transferred);
   if (status == SY_AGAIN) return wait_to_read();
   finish_read(status, transferred);
 }

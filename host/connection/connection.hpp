@@ -187,6 +187,7 @@ private:
   [[nodiscard]] bool broke_elsewhere();
   void emptied();
   void end_polling();
+  sy_status receive(void* buffer, std::size_t capacity, std::size_t& transferred);
   void wait_to_read();
   void wait_to_write();
   void readable();

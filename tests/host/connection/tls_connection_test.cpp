@@ -109,6 +109,19 @@ TEST_F(TlsConnectionTest, LeavesTheNextOwnerOfItsSocketsNumberAloneOnceItIsSever
   });
 }
 
+TEST_F(TlsConnectionTest, EndsAWaitWhenAReadBesideItLeavesPartOfARecord) {
+  Ended waited;
+  fixture.run([&] {
+    ASSERT_EQ(server->wait_readable(&Ended::done, &waited), SY_OK);
+    const sy_bytes slice{"ab", 2};
+    std::size_t transferred = 0;
+    ASSERT_EQ(client->try_write(&slice, 1, transferred), SY_OK);
+    char first = 0;
+    ASSERT_EQ(server->try_read(&first, 1, transferred), SY_OK);
+  });
+  EXPECT_EQ(waited.wait().first, SY_OK);
+}
+
 TEST_F(TlsConnectionTest, GoesOnWithARefusedWrite) {
   const std::string text(1'000'000, 'x');
   std::size_t total = 0;
