@@ -47,9 +47,11 @@ Read read_more(int socket, std::string& received) {
   return count < 0 && (errno == EAGAIN || errno == EINTR) ? Read::Nothing : Read::End;
 }
 
-/// Nothing more is said here; returns when the other end has closed, or has had the time to.
-void part(int socket) {
-  const auto until = Clock::now() + kParting;
+/// Nothing more is said here; returns when the other end has closed, or has had the time to. Half
+/// of what is left until `limit` stays for the next protocol, or for the flip within a pause.
+void part(int socket, Clock::time_point limit) {
+  const auto now = Clock::now();
+  const auto until = now + std::min<Clock::duration>(kParting, (limit - now) / 2);
   if (::shutdown(socket, SHUT_WR) != 0) return;
   std::string rest;
   while (rest.size() < kTrialReadMax && ready(socket, POLLIN, until)) {
@@ -113,7 +115,7 @@ TrialResult converse(int socket, const Trial& trial, Clock::time_point until) {
     }
     const auto read = read_more(socket, received);
     if (received.find(trial.answer) != std::string::npos) {
-      part(socket);
+      part(socket, until);
       return result(TrialEnd::Answered, received);
     }
     if (read == Read::End)
