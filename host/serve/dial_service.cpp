@@ -59,7 +59,7 @@ struct Dial : std::enable_shared_from_this<Dial> {
         context{context_},
         tls{options.tls},
         tag{writes_tag(options.tls) ? options.tag : SY_DIAL_NO_TAG},
-        use_certificate{options.use_certificate != 0},
+        use_certificate{options.use_certificate != 0 && options.tls != SY_DIAL_INSECURE},
         address{options.address.data, options.address.size},
         alpn{options.alpn.data, options.alpn.size},
         server_name{options.server_name.data, options.server_name.size},
