@@ -48,7 +48,7 @@ typedef struct sy_state {
  * After a failed init: nothing. After a failed start or activate: stop → destroy.
  * An exclusive one may be asked to quiesce, and is then as after start; take_over can come in the
  * place of activate.
- * No exception may leave any of them. [control] is one thread; each call has a time limit. */
+ * No exception may leave any of them. [control] calls come one by one, with a time limit. */
 typedef struct sy_plugin {
   uint32_t magic;
   uint32_t struct_size;
@@ -94,7 +94,7 @@ typedef struct sy_plugin {
    * [control] */
   sy_status (*drain)(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* context);
 
-  /* Closes every connection now. [control] */
+  /* Closes every connection now. Also without a drain, after its end, and twice. [control] */
   void (*abort_all)(sy_instance* instance);
 
   /* Returns when no thread, timer or operation of the instance is left. [control] */

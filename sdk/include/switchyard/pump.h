@@ -99,7 +99,7 @@ static inline void sy_pump_end_flow(sy_pump_flow* flow) {
 
 /* Whoever served the other end of the inner connection has closed it, for `reason`: the pump ends
  * with that as soon as all that was written there is on the wire, or when nothing has moved for
- * `linger` nanoseconds. [loop] */
+ * `linger` nanoseconds; perhaps from inside, and then it is freed on return. [loop] */
 static inline void sy_pump_leave(sy_pump* pump, sy_close_reason reason, uint64_t linger) {
   if (pump->timer != NULL) pump->loops->stop_timer(pump->host, pump->timer);
   pump->timer = NULL;

@@ -13,7 +13,7 @@ extern "C" {
 
 /* Takes a connection of the `protocol`-th protocol in the own manifest, and goes on from `state`,
  * which is borrowed. SY_OK: the plugin owns it now. Anything else: it has not touched it, and the
- * other generation still has it. As serve it may come while drain runs. [loop] of the connection */
+ * other generation still has it. As serve it may come after drain. [loop] of the connection */
 typedef sy_status (*sy_inherit)(
     void* context, uint32_t protocol, sy_connection* connection, sy_bytes state);
 
