@@ -5,7 +5,6 @@ import concurrent.futures
 import contextlib
 import json
 import pathlib
-import signal
 import subprocess
 import sys
 import tempfile
@@ -15,6 +14,7 @@ import unittest
 from catalog_nodes import CLIENT, LIMIT, SOAK, Clustered  # first: it says where the others are
 import wire
 from certificates import Authority, client_context
+from process import freeze
 from raft_nodes import until
 from server import command
 
@@ -104,7 +104,7 @@ class Catalog(Clustered):
         follower = next(member for member in members if member is not leader)
         speaker = self.speaker(follower)
         until(lambda: speaker.call("KVS.Get", pack({"Key": "any"}))[0] == "", "a connection to the leader")
-        leader.server.signal(signal.SIGSTOP)
+        freeze(leader.server.pid)
         begin = time.monotonic()
         outcome = speaker.call(method, pack(request))
         self.assertLess(time.monotonic() - begin, 12)  # when the session would be given up

@@ -23,6 +23,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "dialogues"))
 from catalog_nodes import LIMIT, Clustered, Member  # first: it says where the others are
 from backups import RESTORE, ask, split
 import consul
+from process import freeze
 from raft_nodes import address, until
 from server import ROOT, command
 from speaker import Speaker, decode, pack
@@ -168,7 +169,7 @@ class Archives(Clustered):
         command("cluster", "add", follower.name, follower.at, "--socket", leader.server.socket)
         swap = "plugin", "swap", "catalog", "--socket", leader.server.socket
         with concurrent.futures.ThreadPoolExecutor() as beside:
-            follower.server.child.send_signal(signal.SIGSTOP)
+            freeze(follower.server.pid)
             try:
                 restore = beside.submit(ask, leader.at, body=archive, Op=RESTORE)
                 until(lambda: leader.server.metrics()["switchyard_raft_snapshots_received_total"], "raft has the state")

@@ -46,7 +46,7 @@ class Mixed(ClusterTest):
                 cluster.lead(leader)
                 self.write(cluster, 10)
                 self.check(cluster)
-            self.assertEqual(ours.state()["leader_id"], ours.name)
+            until(lambda: cluster.lead(ours) and ours.state()["leader_id"] == ours.name, "it names itself as the leader")
             self.revive(cluster, ours)
             for leader, behind in ((ours, theirs), (theirs, ours)):
                 self.leave_behind(cluster, behind, leader)

@@ -12,7 +12,7 @@ import unittest
 
 import wire
 from certificates import Authority, client_context
-from process import Process, settles
+from process import Process, freeze, settles
 from server import BINARY, PLUGINS, SANITIZED, SOAK, Server, command, configuration
 from swap import VERSIONS
 from versions import SWAPPED, VersionCase
@@ -23,6 +23,7 @@ BACK = 20.0 if SANITIZED else 1.0  # seconds until a process that was killed is 
 KILLS = 3  # the wait before a restart doubles each time
 SWAPS = 100 if SOAK else 5 if SANITIZED else 10
 ECHO = {"echo": {"library": "echo.so", "isolation": "process"}}
+PATIENT = {"restart_wait": "60s"}  # limits with which a connection waits for an instrumented process, too
 PIECE = 100_000
 LARGE = os.urandom(3 << 20)
 
@@ -62,11 +63,6 @@ def children(pid):
     """Processes that `pid` has started."""
     for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
         yield from task.joinpath("children").read_text().split()
-
-
-def stopped(pid):
-    threads = pathlib.Path(f"/proc/{pid}/task").iterdir()
-    return all(thread.joinpath("stat").read_text().rsplit(")", 1)[1].split()[0] == "T" for thread in threads)
 
 
 class Callers(threading.Thread):
@@ -145,7 +141,7 @@ class Serving(unittest.TestCase):
             self.assertEqual(echo(server.address, STREAM), b"")
 
     def test_the_server_shows_what_it_counts(self):
-        with Server(plugins=ECHO) as server:
+        with Server(plugins=ECHO, limits=PATIENT) as server:
             def counted(number):
                 name = "switchyard_echo_connections_total"
                 self.assertTrue(settles(lambda: server.metrics().get(name) == number), server.metrics())
@@ -177,7 +173,7 @@ class Serving(unittest.TestCase):
 class Ends(unittest.TestCase):
     def test_a_killed_process_costs_its_own_connections_only(self):
         plugins = {**ECHO, "netrpc": {"library": "netrpc.so"}}
-        with Server(plugins=plugins, limits={"connections_per_client": 0}) as server:
+        with Server(plugins=plugins, limits={**PATIENT, "connections_per_client": 0}) as server:
             callers = Callers(server.address)
             self.addCleanup(callers.end)
             for number in range(KILLS):
@@ -210,7 +206,7 @@ class Ends(unittest.TestCase):
             authority = Authority(pathlib.Path(scratch) / "ca")
             certificate, key = authority.issue("server")
             tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-            with Server(tls=tls, plugins=ECHO) as server:
+            with Server(tls=tls, plugins=ECHO, limits=PATIENT) as server:
                 with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
                     exchange(connection, b"hello", bytes([STREAM]))
                     pid = process_of(server)
@@ -226,7 +222,7 @@ class Ends(unittest.TestCase):
             certificate, key = authority.issue("server")
             tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
             plugins = {**ECHO, "netrpc": {"library": "netrpc.so", "config": {"request_timeout": "10s"}}}
-            with Server(tls=tls, plugins=plugins) as server:
+            with Server(tls=tls, plugins=plugins, limits=PATIENT) as server:
                 moved = certificate.rename(certificate.with_name("renewed.pem"))
                 text = server.file.read_text().replace(str(certificate), str(moved))
                 server.file.write_text(text.replace('"10s"', '"11s"'))  # a plugin that is tried before it is taken, too
@@ -259,7 +255,7 @@ class Ends(unittest.TestCase):
     def test_one_that_stands_still_is_told_without_a_connection_and_kept(self):
         with Server(plugins=ECHO, limits={"control_timeout": "4s" if SANITIZED else "2s"}) as server:
             pid = process_of(server)
-            os.kill(pid, signal.SIGSTOP)
+            freeze(pid)
             server.wait_for_line(r"plugin.echo: not well: .*its process has not answered within")
             self.assertFalse(server.status()["ready"])
             os.kill(pid, signal.SIGCONT)
@@ -370,13 +366,14 @@ class Versions(VersionCase):
         process.stop()
 
     def test_what_is_refused_leaves_the_old_process_serving(self):
-        self.write(limits={"control_timeout": "1s"}, swap={"trial_timeout": "1s"})
+        limit = 4 if SANITIZED else 1  # seconds, which the start of a good one must keep too
+        self.write(limits={"control_timeout": f"{limit}s"}, swap={"trial_timeout": "1s"})
         process = self.start()
         pid = self.plugin()["process"]["pid"]
         for version, sentence in (
             ("fail_in_init", "plugin swapped: init() failed: the table is locked"),
-            ("hang_in_init", "plugin swapped: init() failed: init() did not return within 1 s"),
-            ("shout_in_init", "plugin swapped: init() failed: init() did not return within 1 s"),
+            ("hang_in_init", f"plugin swapped: init() failed: init() did not return within {limit} s"),
+            ("shout_in_init", f"plugin swapped: init() failed: init() did not return within {limit} s"),
             ("unwell", "plugin swapped: health() failed: the table is full"),
             ("no_answer", "did not answer a trial connection of protocol test.swapped within 1 s"),
             ("close_at_once", "closed a trial connection of protocol test.swapped without an answer"),
@@ -421,8 +418,7 @@ class Versions(VersionCase):
         self.write()
         process = self.start()
         pid = self.plugin()["process"]["pid"]
-        os.kill(pid, signal.SIGSTOP)
-        self.assertTrue(settles(lambda: stopped(pid)))
+        freeze(pid)
         with wire.dial(self.address) as connection:
             wire.send(connection, bytes([SWAPPED]))
             self.assertTrue(settles(lambda: self.plugin()["connections"] == 1))
@@ -434,8 +430,7 @@ class Versions(VersionCase):
         self.write(limits={"control_timeout": "4s" if SANITIZED else "2s", "restart_wait": "60s"})
         process = self.start()
         pid = self.plugin()["process"]["pid"]
-        os.kill(pid, signal.SIGSTOP)
-        self.assertTrue(settles(lambda: stopped(pid)))
+        freeze(pid)
         self.assertEqual(self.says(), b"good\n")
         self.assertEqual(self.plugin()["process"]["last_end"], "a loop that took no connection for limits.control_timeout")
         self.assertEqual(self.plugin()["errors"], 0)

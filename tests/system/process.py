@@ -130,6 +130,17 @@ class Process:
         self.wait()
 
 
+def freeze(pid):
+    """SIGSTOP, and waits for it: the other threads run on until the one that gets it has a processor."""
+    os.kill(pid, signal.SIGSTOP)
+
+    def runs(thread):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended meanwhile
+            return thread.joinpath("stat").read_text().rsplit(")", 1)[1].split()[0] != "T"
+
+    assert settles(lambda: not any(map(runs, pathlib.Path(f"/proc/{pid}/task").iterdir())))
+
+
 def settles(reached, limit=START):
     """Waits until `reached()` is true of another process: /proc tells no one when it changes."""
     deadline = time.monotonic() + limit
