@@ -5,7 +5,6 @@
 #include <host/services/signals_blocked.hpp>
 
 #include <array>
-#include <cerrno>
 #include <chrono>
 #include <cstdlib>
 #include <malloc.h>
@@ -54,9 +53,12 @@ void inherit_heap_gauge() {
   FileDescriptor listening{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   if (::bind(listening.get(), address->get(), sizeof address->value) != 0 ||
       ::listen(listening.get(), 1) != 0)
-    throw std::system_error{errno, std::generic_category(), "no socket for the heap's gauge"};
+    return;
   const SignalsBlocked blocked;
-  std::thread{answer_for_heap, std::move(listening)}.detach();
+  try {
+    std::thread{answer_for_heap, std::move(listening)}.detach();
+  } catch (const std::system_error&) { // an abort would be held against the plugin
+  }
 }
 
 std::uint64_t read_heap_gauge(const std::string& directory, pid_t process) {

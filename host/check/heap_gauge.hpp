@@ -8,8 +8,8 @@
 namespace switchyard::host {
 
 /// Has this process, and each one that it starts and that calls inherit_heap_gauge(), answer
-/// read_heap_gauge() on a socket in `directory`. Before there are threads; throws
-/// std::system_error.
+/// read_heap_gauge() on a socket in `directory`. Before there are threads. One that gets no socket
+/// or thread for it goes on without.
 void offer_heap_gauges(const std::string& directory);
 
 /// Does nothing unless a server under trial has started this process.

@@ -195,8 +195,11 @@ ProcessState Served::state() const {
 
 std::uint64_t Served::allocated() const {
   std::uint64_t bytes = 0;
-  for (const auto process : processes())
-    bytes += read_heap_gauge(directory_, process);
+  for (const auto process : processes()) {
+    const auto its = read_heap_gauge(directory_, process);
+    if (its == 0) return 0;
+    bytes += its;
+  }
   return bytes;
 }
 

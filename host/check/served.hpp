@@ -63,7 +63,7 @@ public:
   /// ends a moment after it has answered.
   [[nodiscard]] ProcessState settled(const ProcessState& before) const;
 
-  /// Bytes that the same have from malloc() and have not freed.
+  /// Bytes that the same have from malloc() and have not freed; 0 when one of them does not tell.
   [[nodiscard]] std::uint64_t allocated() const;
 
   /// The plugin's part of the status; null when the server does not answer.

@@ -46,11 +46,10 @@ int serve_on_trial() {
   const auto request = json::parse(text);
   if (request.at("parent") != ::getppid()) return EXIT_FAILURE; // it had died before prctl()
 
-  offer_heap_gauges(std::filesystem::current_path());
-
   Config config;
   config.file = kTrialFile;
   config.host.data_dir = request.at("directory").as_string();
+  offer_heap_gauges(std::filesystem::path{config.host.data_dir}.parent_path());
   config.host.loops = 2;
   config.limits.connections_per_client = 0;
   config.limits.control_timeout = 5s;

@@ -70,7 +70,7 @@ void under(
   if (!alive()) return;
   judge_growth(before, after, trial.connections, "connection", result);
   auto later = served->allocated();
-  for (int series = 1; later > earlier + kLeftMax; ++series) {
+  for (int series = 1; earlier != 0 && later > earlier + kLeftMax; ++series) {
     if (series == kLeakSeries) {
       result.find(
           "about " + std::to_string((later - earlier) / trial.connections) +
@@ -80,6 +80,11 @@ void under(
     }
     if (!come_and_leave(trial.connections)) return;
     earlier = std::exchange(later, served->allocated());
+  }
+  if (earlier == 0 || later == 0) {
+    result.notes.emplace_back(
+        "memory that stays with connections was not looked for: the server does not tell what it "
+        "has allocated; is another malloc() preloaded?");
   }
   served->signal(SIGTERM);
   judge_end(*served, plugin, when, result);
