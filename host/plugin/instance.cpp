@@ -459,8 +459,8 @@ void Instance::end_calls_soon(bool all) {
   if (calls() != 0) state_->interfaces->end_calls_soon(all);
 }
 
-void Instance::take_no_calls() {
-  state_->interfaces->take_no_calls();
+void Instance::unbind_lasting() {
+  state_->interfaces->unbind_lasting();
 }
 
 void Instance::take_share(std::uint32_t percent) {

@@ -136,8 +136,8 @@ public:
   /// Tells these calls that their end is wanted soon: those that can last, or all of them.
   void end_calls_soon(bool all);
 
-  /// No such call begins any more. For one that serves, and leaves without a successor.
-  void take_no_calls();
+  /// None that can last begins any more. For one that serves, and leaves without a successor.
+  void unbind_lasting();
 
   /// Started and active → Canary: it is to get `percent` of a hundred new connections.
   void take_share(std::uint32_t percent);

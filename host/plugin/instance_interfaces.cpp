@@ -98,10 +98,10 @@ void InstanceInterfaces::end_calls_soon(bool all) {
   if (!told) owner_.shared.log.write(owner_.plugin, SY_LOG_ERROR, told.error().text);
 }
 
-void InstanceInterfaces::take_no_calls() {
+void InstanceInterfaces::unbind_lasting() {
   const auto unbound = call_(
       "unbind()", [owner = &owner_, journal = &owner_.shared.journal](sy_error*) -> sy_status {
-        journal->put_aside(owner);
+        journal->unbind_lasting(owner);
         return SY_OK;
       });
   if (!unbound) owner_.shared.log.write(owner_.plugin, SY_LOG_ERROR, unbound.error().text);

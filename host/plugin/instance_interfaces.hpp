@@ -43,8 +43,8 @@ public:
   /// Tells these calls that their end is wanted soon: those that can last, or all of them.
   void end_calls_soon(bool all);
 
-  /// No such call begins any more; those that run go on.
-  void take_no_calls();
+  /// As Journal::unbind_lasting.
+  void unbind_lasting();
 
   /// Takes back what others could reach it by, and what it has registered with them. A clause when
   /// that did not end in time.

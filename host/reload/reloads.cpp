@@ -473,7 +473,7 @@ void Reloads::Reload::leave() {
     if (std::ranges::find(plugins_.removed, plugin->name()) == plugins_.removed.end()) continue;
     reloads_.around.swaps.forget(*plugin);
     if (plugin->serving().state() != PluginState::Serving) continue;
-    plugin->serving().take_no_calls();
+    plugin->serving().unbind_lasting();
     reloads_.depart(*plugin, plugin->serving());
   }
   around.plugins.sweep();

@@ -262,10 +262,13 @@ void Journal::keep_aside(const void* owner) {
   state_->aside.push_back(owner);
 }
 
-void Journal::put_aside(const void* owner) {
-  keep_aside(owner);
-  for (const auto& registration : state_->select([&](const auto& r) { return r.owner == owner; }))
-    state_->unbind_from_all(*registration);
+void Journal::unbind_lasting(const void* owner) {
+  keep_aside(owner); // from a registrar that comes, and out of the way of its own return
+  for (const auto& registration : state_->select([&](const auto& r) { return r.owner == owner; })) {
+    for (const auto& registrar : state_->registrars_of(registration->id)) {
+      if (registrar.table->end_soon != nullptr) State::unbind(*registration, registrar);
+    }
+  }
 }
 
 std::optional<std::string> Journal::exchange(const void* before, const void* after) {

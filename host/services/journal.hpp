@@ -52,8 +52,10 @@ public:
   /// What `owner` adds from now on is kept aside: no registrar has it until exchange().
   void keep_aside(const void* owner);
 
-  /// The same, and what it has added before is unbound. Calls that run go on.
-  void put_aside(const void* owner);
+  /// Unbinds what `owner` has with registrars whose calls can last, those with end_soon; calls that
+  /// run go on. The others stay: such a call may wait for one of theirs, as a write for raft's
+  /// apply.
+  void unbind_lasting(const void* owner);
 
   /// In one step of each registrar: what `before` (null: nobody) has registered is kept aside, and
   /// what `after` has kept aside is bound. Nothing, or a clause that says who does not take it:

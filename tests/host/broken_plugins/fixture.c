@@ -183,13 +183,18 @@ static sy_status exchange_alarms(
   return SY_OK;
 }
 
+static void end_alarm_soon(void* provider, sy_registration* registration, uint32_t all) {
+  (void)provider, (void)registration, (void)all;
+}
+
 static int read_clock(void* provider) {
   (void)provider;
   return 42;
 }
 
 static const struct clock_table clock_functions = {
-    {sizeof(struct clock_table), 0, bind_alarm, unbind_alarm, exchange_alarms, NULL}, read_clock};
+    {sizeof(struct clock_table), 0, bind_alarm, unbind_alarm, exchange_alarms, end_alarm_soon},
+    read_clock};
 
 #if defined(THROW_IN_INIT) || defined(THREAD_LOCAL_OBJECT) || defined(UNIQUE_SYMBOL)
 void in_cpp(void); /* in_cpp.cpp */

@@ -107,6 +107,27 @@ add(Journal& journal,
   return journal.add(owner, "catalog", kId, key, &entry, sizeof(entry), registration, error);
 }
 
+TEST(Journal, UnbindsEarlyOnlyWhereCallsCanLast) {
+  Journal journal{60s};
+  Endpoints lasting;
+  Endpoints brief;
+  auto without_end_soon = Endpoints::kTable;
+  without_end_soon.end_soon = nullptr;
+  EXPECT_THAT(journal.attach(kId, &Endpoints::kTable, &lasting), IsEmpty());
+  EXPECT_THAT(journal.attach(kId, &without_end_soon, &brief), IsEmpty());
+  sy_registration* registration = nullptr;
+  ASSERT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_OK);
+
+  journal.unbind_lasting(this);
+  EXPECT_THAT(lasting.answers(), IsEmpty());
+  EXPECT_THAT(brief.answers(), ElementsAre(Pair("KV.Get", 1U)));
+  Endpoints next;
+  EXPECT_THAT(journal.attach(kId, &Endpoints::kTable, &next), IsEmpty());
+  EXPECT_THAT(next.answers(), IsEmpty());
+  EXPECT_THAT(journal.remove_all(this), IsEmpty());
+  EXPECT_THAT(brief.answers(), IsEmpty());
+}
+
 /// A provider whose unbind() hangs until it is let go.
 struct Hanging {
   std::latch inside{1};
