@@ -1,12 +1,12 @@
 #include <switchyard/boundary.hpp>
 #include <switchyard/bytes.hpp>
+#include <switchyard/visitors.hpp>
 
 #include <plugins/grpc/call.hpp>
 #include <plugins/grpc/config.hpp>
 #include <plugins/grpc/inflate.hpp>
 #include <plugins/grpc/inflation_budget.hpp>
 #include <plugins/grpc/metadata.hpp>
-#include <plugins/grpc/service_threads.hpp>
 
 #include <boost/assert.hpp>
 #include <grpc/support/time.h>
@@ -82,25 +82,25 @@ const sy_grpc_call_api Call::kApi = {
     .describe =
         [](sy_grpc_call* call, sy_grpc_call_info* info) {
           auto& self = from(call);
-          const ServiceThreads::Inside inside{self.environment_.threads};
+          const Visitors::Inside inside{self.environment_.threads};
           logged_at_boundary(self.environment_.host, [&] { self.describe(*info); });
         },
     .send_metadata =
         [](sy_grpc_call* call, sy_grpc_metadata metadata) {
           auto& self = from(call);
-          const ServiceThreads::Inside inside{self.environment_.threads};
+          const Visitors::Inside inside{self.environment_.threads};
           return at_boundary([&] { return self.send_metadata(metadata); });
         },
     .send =
         [](sy_grpc_call* call, sy_bytes message, sy_grpc_sent sent, void* context) {
           auto& self = from(call);
-          const ServiceThreads::Inside inside{self.environment_.threads};
+          const Visitors::Inside inside{self.environment_.threads};
           return at_boundary([&] { return self.send(message, sent, context); });
         },
     .receive =
         [](sy_grpc_call* call, sy_grpc_received received, void* context) {
           auto& self = from(call);
-          const ServiceThreads::Inside inside{self.environment_.threads};
+          const Visitors::Inside inside{self.environment_.threads};
           return at_boundary([&] { return self.receive(received, context); });
         },
     .finish =
@@ -109,7 +109,7 @@ const sy_grpc_call_api Call::kApi = {
            sy_bytes message,
            sy_grpc_metadata trailers) noexcept {
           auto& self = from(call);
-          const ServiceThreads::Inside inside{self.environment_.threads};
+          const Visitors::Inside inside{self.environment_.threads};
           self.finish(*status, message, trailers);
         },
 };

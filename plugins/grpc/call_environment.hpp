@@ -1,6 +1,7 @@
 #pragma once
 
 #include <switchyard/host.hpp>
+#include <switchyard/visitors.hpp>
 
 namespace switchyard::grpc {
 
@@ -10,7 +11,6 @@ class LiveCalls;
 class Metrics;
 class Peers;
 class ServiceTable;
-class ServiceThreads;
 
 /// What all calls of an instance share.
 struct CallEnvironment {
@@ -20,7 +20,7 @@ struct CallEnvironment {
   const Peers& peers;
   const Metrics& metrics;
   LiveCalls& live;
-  ServiceThreads& threads;
+  Visitors& threads;
   InflationBudget& inflation;
   const Config& config;
 };

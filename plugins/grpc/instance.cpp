@@ -262,22 +262,13 @@ void Instance::stop() {
   }
   shutdown_.join();
   client_.stop();
-  wait_for_service_threads();
+  if (!service_threads_.have_left(std::chrono::steady_clock::now() + kFinishLimit))
+    throw Failure{SY_TIMED_OUT, "a thread of a service stays inside of a call that has ended"};
   for (auto& roles : servers_) {
     for (auto& server : roles)
       server.reset();
   }
   queue_.reset();
-}
-
-// They wait for nothing any more but for a processor.
-void Instance::wait_for_service_threads() const {
-  const auto limit = std::chrono::steady_clock::now() + kFinishLimit;
-  while (service_threads_.any_inside()) {
-    if (std::chrono::steady_clock::now() >= limit)
-      throw Failure{SY_TIMED_OUT, "a thread of a service stays inside of a call that has ended"};
-    std::this_thread::sleep_for(std::chrono::milliseconds{1});
-  }
 }
 
 void Instance::hurry() {

@@ -2,6 +2,7 @@
 
 #include <switchyard/plugin.hpp>
 #include <switchyard/threads.hpp>
+#include <switchyard/visitors.hpp>
 
 #include <plugins/grpc/call_environment.hpp>
 #include <plugins/grpc/client.hpp>
@@ -15,7 +16,6 @@
 #include <plugins/grpc/peers.hpp>
 #include <plugins/grpc/server.hpp>
 #include <plugins/grpc/service_table.hpp>
-#include <plugins/grpc/service_threads.hpp>
 #include <plugins/grpc/standard_services.hpp>
 
 #include <atomic>
@@ -104,7 +104,6 @@ private:
   void begin_drain();
   void begin_shutdown();
   void wait_for_aborts();
-  void wait_for_service_threads() const;
   void hurry();
   void look_after_direct();
   void end_direct();
@@ -128,7 +127,7 @@ private:
   std::atomic<std::uint64_t> held_most_ = 0; ///< of a connection, when all held too much
   std::atomic<std::size_t> to_relieve_ = 0;  ///< loops
   LiveCalls live_calls_;
-  ServiceThreads service_threads_;
+  Visitors service_threads_;
   InflationBudget inflation_;
   const CallEnvironment environment_;
   Client client_;
