@@ -27,6 +27,13 @@ public:
   /// Names a task that has a time.
   using Alarm = std::pair<Clock::time_point, std::uint64_t>;
 
+  Workers() = default;
+  Workers(const Workers&) = delete;
+  Workers& operator=(const Workers&) = delete;
+
+  /// As drop(): an init that fails has no stop.
+  ~Workers() { drop(); }
+
   /// Starts `threads` threads of that name, unless there are some. Throws Failure. [control]
   void start(const Host& host, std::string_view name, std::size_t threads) {
     {
@@ -63,7 +70,7 @@ public:
     threads_.clear();
   }
 
-  /// Runs `task` soon; false, and it is dropped, once the threads are ended.
+  /// Runs `task` soon; false, and it is dropped, before start() and once the threads are ended.
   bool post(Task task) {
     const std::lock_guard lock{mutex_};
     if (ended_) return false;
@@ -72,7 +79,8 @@ public:
     return true;
   }
 
-  /// co_await: goes on on one of the threads, or on this one once they are ended.
+  /// co_await: goes on on one of the threads, or on this one while there are none. The coroutine
+  /// must not be destroyed while it waits.
   auto turn() noexcept {
     struct Turn {
       Workers& workers;
@@ -90,7 +98,7 @@ public:
     return Turn{*this};
   }
 
-  /// Runs `task` at `due`, unless it is cancelled before.
+  /// Runs `task` at `due`, unless it is cancelled before. Dropped while there are no threads.
   Alarm at(Clock::time_point due, Task task) {
     const std::lock_guard lock{mutex_};
     const Alarm alarm{due, ++last_};
