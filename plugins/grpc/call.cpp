@@ -204,7 +204,7 @@ bool Call::begin_to_ask() noexcept {
 }
 
 void Call::ask() noexcept {
-  method_.cancel(this);
+  if ((facts_ & kFinished) == 0) method_.cancel(this); // or the cancel of another has finished it
   release(kAsking);
 }
 

@@ -204,9 +204,11 @@ void ClientChannel::look() {
   if (!self) return;
   bool closed = false;
   bool quiet = false;
+  bool draining = false;
   {
     const std::lock_guard lock{mutex_};
     quiet = calls_.empty();
+    draining = draining_;
     closed_ = closed_ || (draining_ && quiet);
     closed = closed_;
   }
@@ -214,7 +216,11 @@ void ClientChannel::look() {
   const auto waits = end_waiting(now());
   if (!closed) {
     if (quiet && !links_.empty() && now() >= used_ + kUnusedMax) give_up(links_.back());
-    if (waits && dialling_ == nullptr && now() >= next_dial_) dial();
+    if (waits && dialling_ == nullptr && draining) {
+      fail_waiting("this side drains, and dials no more");
+    } else if (waits && dialling_ == nullptr && now() >= next_dial_) {
+      dial();
+    }
     return set_timer();
   }
   if (dialling_ != nullptr) environment_.dial->cancel(environment_.host.get(), dialling_);

@@ -336,8 +336,8 @@ void Instance::stop_alarms(void* self) {
 
 void Instance::Alarm::start() {
   const auto* host = instance.host_.get();
-  const auto status = instance.loops_api_.start_timer(host, due, &Alarm::fired, this, &timer);
-  BOOST_VERIFY(status == SY_OK);
+  // Refused as Loop::post is.
+  static_cast<void>(instance.loops_api_.start_timer(host, due, &Alarm::fired, this, &timer));
 }
 
 void Instance::Alarm::stop() noexcept {

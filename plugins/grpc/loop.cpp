@@ -28,9 +28,8 @@ Loop::~Loop() {
 }
 
 void Loop::post(sy_callback run, void* context) const {
-  // The host refuses only after stop(), which waits for everybody who could post.
-  const auto status = api.post(host.get(), index_, run, context);
-  BOOST_VERIFY(status == SY_OK);
+  // Refused only when the host has given this plugin up, and nobody waits for it any more.
+  static_cast<void>(api.post(host.get(), index_, run, context));
 }
 
 std::chrono::nanoseconds Loop::now() const noexcept {

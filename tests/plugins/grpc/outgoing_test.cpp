@@ -518,6 +518,18 @@ TEST_F(Outgoing, RefusesWhatIsNoCall) {
   EXPECT_EQ(table->open(instance, &none, &opened, &error), SY_INVALID);
 }
 
+TEST_F(Outgoing, LetsNoCallWaitForTheNextDialInADrain) {
+  Answer first;
+  ASSERT_EQ(ask(first), SY_OK);
+  dial.failed(dial.take(), SY_REFUSED);
+  EXPECT_EQ(first.wait().status.code, SY_GRPC_UNAVAILABLE);
+  Answer second;
+  ASSERT_EQ(ask(second), SY_OK);
+  const auto drained = drain();
+  EXPECT_EQ(second.wait().status.code, SY_GRPC_UNAVAILABLE);
+  drained.wait();
+}
+
 TEST_F(Outgoing, DrainsWhenTheLastCallHasEnded) {
   Answer answer;
   ASSERT_EQ(ask(answer), SY_OK);
