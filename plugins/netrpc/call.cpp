@@ -4,10 +4,20 @@
 #include <plugins/netrpc/conversation.hpp>
 #include <plugins/netrpc/loop.hpp>
 
+#include <array>
 #include <memory>
 #include <utility>
 
 namespace switchyard::netrpc {
+
+std::span<const std::byte> object_or_nil(std::span<const std::byte> reply) noexcept {
+  static constexpr std::array kNil{std::byte{0xc0}};
+  return reply.empty() ? kNil : reply;
+}
+
+std::string_view error_text(std::string_view text) noexcept {
+  return text.empty() ? "unknown error" : text;
+}
 
 const sy_netrpc_call_api Call::kApi = {
     .struct_size = sizeof(sy_netrpc_call_api),
@@ -49,11 +59,18 @@ bool Call::run(std::string_view method, sy_bytes body) {
   method_ = method;
   size_ = body.size;
   loop_.keep(*this);
+  let_go();
   return false;
 }
 
 void Call::cancel() {
-  if (!std::exchange(cancelled_, true)) endpoint_.cancel(this);
+  if (needs_no_cancel_.exchange(true)) return;
+  endpoint_.cancel(this);
+  let_go();
+}
+
+void Call::let_go() noexcept {
+  if (--keepers_ == 0) endpoint_ = {};
 }
 
 void Call::orphan(std::shared_ptr<Orphans> orphans) {
@@ -73,6 +90,8 @@ void Call::answer(Verdict verdict, sy_bytes content) {
     conversation_->answer(seq_, running_method_, {verdict, content});
     return;
   }
+  const Visitors::Inside inside{loop_.answering};
+  if (!needs_no_cancel_.exchange(true)) let_go();
   verdict_ = verdict;
   const auto bytes = view(content);
   content_.assign(bytes.begin(), bytes.end());

@@ -10,7 +10,9 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace switchyard::netrpc {
@@ -31,6 +33,12 @@ struct Answer {
   sy_bytes content; ///< object or text
 };
 
+/// What an endpoint has replied, as it is passed on: no bytes are no msgpack object.
+[[nodiscard]] std::span<const std::byte> object_or_nil(std::span<const std::byte> reply) noexcept;
+
+/// The same of a failure: without a text it would be taken for a success.
+[[nodiscard]] std::string_view error_text(std::string_view text) noexcept;
+
 /// One request from the wire on its way through its endpoint. It is answered on any thread; what
 /// becomes of the answer is decided on its loop, where it ends.
 class Call final : public sy_netrpc_call,
@@ -46,7 +54,7 @@ public:
   /// gone. Otherwise it stays until it is answered, `method` being remembered. [loop]
   bool run(std::string_view method, sy_bytes body);
 
-  /// Tells the endpoint, once, that the answer is wanted soon. [loop]
+  /// Tells the endpoint, once, that the answer is wanted soon, unless it has given it. [loop]
   void cancel();
 
   /// Nobody waits any more; the call still ends when it is answered, and is among `orphans`, if
@@ -56,26 +64,31 @@ public:
   /// Gives the answer to who waits for it. The call is gone afterwards. [loop]
   void end();
 
+  /// It is answered, and its loop will never hear of that: its endpoint may leave. Any thread.
+  void strand() noexcept { let_go(); }
+
   /// Bytes of the request. [loop]
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
 
-  [[nodiscard]] const sy_registration* registration() const noexcept {
-    return endpoint_.registration();
-  }
+  [[nodiscard]] const sy_registration* registration() const noexcept { return registration_; }
 
 private:
   static const sy_netrpc_call_api kApi;
 
   void answer(Verdict verdict, sy_bytes content);
+  void let_go() noexcept;
 
   Loop& loop_;
   Conversation* conversation_; ///< null for an orphan; [loop]
   const std::uint64_t seq_;
   EndpointUse endpoint_;
+  const sy_registration* const registration_ = endpoint_.registration();
+  /// Who keeps endpoint_ of one that never ends: run(), a cancel that may come, and the answer.
+  std::atomic<int> keepers_ = 3;
   const std::string remote_;
   std::string method_;
-  std::string_view running_method_; ///< while run() is on the stack
-  bool cancelled_ = false;
+  std::string_view running_method_;           ///< while run() is on the stack
+  std::atomic<bool> needs_no_cancel_ = false; ///< it has had one, or is answered
   std::atomic<bool> awaited_ = true;
   std::size_t size_ = 0;
   std::shared_ptr<Orphans> orphans_;

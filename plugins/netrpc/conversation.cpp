@@ -14,12 +14,6 @@
 namespace switchyard::netrpc {
 namespace {
 
-// What an endpoint that answers with nothing has answered with.
-constexpr std::array kNil{std::byte{0xc0}};
-
-// For an endpoint that fails without saying why: an empty text would mean success.
-constexpr std::string_view kNoText = "unknown error";
-
 // At the first half Consul 1.8.7's agents ask again, writes too, for nothing has happened; at the
 // second half they do so on another connection.
 constexpr std::string_view kElsewhere = "No cluster leader: session shutdown";
@@ -186,7 +180,7 @@ void Conversation::answer(std::uint64_t seq, std::string_view method, const Answ
   switch (answer.verdict) {
   case Verdict::Reply:
     send_header(seq, method);
-    send(content.empty() ? kNil : content);
+    send(object_or_nil(content));
     break;
   case Verdict::Reject: closing_ = true; [[fallthrough]];
   case Verdict::Fail: fail(seq, method, text); break;
@@ -219,7 +213,7 @@ void Conversation::reject(const RequestHeader& header, std::string_view text) {
 void Conversation::fail(std::uint64_t seq, std::string_view method, std::string_view text) {
   ++loop_.count.errors;
   auto& whole = loop_.header_buffer();
-  append_error_response(whole, seq, method, text.empty() ? kNoText : text);
+  append_error_response(whole, seq, method, error_text(text));
   send(whole);
 }
 

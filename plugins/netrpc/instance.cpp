@@ -165,7 +165,8 @@ void Instance::stop() {
   const auto quiet =
       changed_.wait_until(lock, limit, [this] { return busy_loops_ == 0 && to_pass_ == 0; });
   lock.unlock();
-  if (!quiet || !local_calls_.wait(limit)) {
+  const auto is_left = [&](const auto& share) { return share->loop.answering.have_left(limit); };
+  if (!quiet || !local_calls_.wait(limit) || !std::ranges::all_of(shares_, is_left)) {
     throw Failure{SY_TIMED_OUT, "endpoints have not answered calls that they were told to end"};
   }
 }

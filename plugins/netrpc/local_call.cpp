@@ -1,5 +1,6 @@
 #include <switchyard/bytes.hpp>
 
+#include <plugins/netrpc/call.hpp>
 #include <plugins/netrpc/local_call.hpp>
 
 #include <utility>
@@ -17,11 +18,12 @@ LocalCall& self(sy_netrpc_call* call) {
 const sy_netrpc_call_api LocalCall::kApi = {
     .struct_size = sizeof(sy_netrpc_call_api),
     .reserved = 0,
-    .reply = [](sy_netrpc_call* call, sy_bytes body) { self(call).answer(SY_OK, {}, body); },
-    .fail = [](sy_netrpc_call* call, sy_string text) { self(call).answer(SY_OK, text, {}); },
+    .reply = [](sy_netrpc_call* call,
+                sy_bytes body) { self(call).answer(SY_OK, {}, to_c(object_or_nil(view(body)))); },
+    .fail = [](sy_netrpc_call* call, sy_string text) { self(call).fail(view(text)); },
     .drop = [](sy_netrpc_call* call) { self(call).answer(SY_CLOSED, {}, {}); },
     .remote = [](sy_netrpc_call*) { return to_c(std::string_view{"in-process"}); },
-    .reject = [](sy_netrpc_call* call, sy_string text) { self(call).answer(SY_OK, text, {}); },
+    .reject = [](sy_netrpc_call* call, sy_string text) { self(call).fail(view(text)); },
     .awaited = [](sy_netrpc_call*) { return std::uint32_t{1}; },
 };
 
@@ -37,7 +39,12 @@ LocalCall::~LocalCall() {
   calls_.ended();
 }
 
+void LocalCall::fail(std::string_view text) {
+  answer(SY_OK, to_c(error_text(text)), {});
+}
+
 void LocalCall::answer(sy_status status, sy_string error, sy_bytes reply) {
+  const Visitors::Inside inside{calls_.answering_};
   const boost::intrusive_ptr<LocalCall> last{this, false};
   state_.fetch_or(kAnswered);
   done_(context_, status, error, reply);
@@ -93,7 +100,9 @@ void LocalCalls::end_soon(const sy_registration* registration) {
 
 bool LocalCalls::wait(std::chrono::steady_clock::time_point limit) {
   std::unique_lock lock{mutex_};
-  return none_left_.wait_until(lock, limit, [this] { return alive_ == 0; });
+  if (!none_left_.wait_until(lock, limit, [this] { return alive_ == 0; })) return false;
+  lock.unlock();
+  return answering_.have_left(limit);
 }
 
 // From here on cancel_all() does not find it.

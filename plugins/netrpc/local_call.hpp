@@ -1,6 +1,7 @@
 #pragma once
 
 #include <switchyard/netrpc/endpoints.h>
+#include <switchyard/visitors.hpp>
 
 #include <plugins/netrpc/endpoint_table.hpp>
 
@@ -45,6 +46,7 @@ public:
 private:
   static const sy_netrpc_call_api kApi;
 
+  void fail(std::string_view text);
   void answer(sy_status status, sy_string error, sy_bytes reply);
 
   friend void intrusive_ptr_add_ref(LocalCall* call) noexcept {
@@ -97,6 +99,7 @@ private:
   boost::intrusive::list<LocalCall> open_; ///< not answered
   std::size_t alive_ = 0;
   bool closed_ = false;
+  Visitors answering_;
 };
 
 } // namespace switchyard::netrpc

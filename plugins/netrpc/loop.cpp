@@ -61,7 +61,11 @@ void Loop::answered(Call& call) {
     first = answered_.empty();
     answered_.push_back(&call);
   }
-  if (first) post(&Loop::take_answers, this);
+  if (!first || post(&Loop::take_answers, this)) return;
+  // The host has given this plugin up.
+  const std::lock_guard lock{answered_mutex_};
+  for (auto* stranded : std::exchange(answered_, {}))
+    stranded->strand();
 }
 
 void Loop::take_answers(void* self) {

@@ -2,6 +2,7 @@
 
 #include <switchyard/host.hpp>
 #include <switchyard/succession.hpp>
+#include <switchyard/visitors.hpp>
 
 #include <plugins/netrpc/call.hpp>
 #include <plugins/netrpc/config.hpp>
@@ -102,6 +103,9 @@ public:
 
   /// The call whose endpoint function is running now: an answer from inside needs no detour.
   Call* calling = nullptr;
+
+  /// Threads that give answers to its calls.
+  Visitors answering;
 
 private:
   static constexpr std::size_t kScratchSize = 64 * 1024;

@@ -127,6 +127,18 @@ TEST_F(NetrpcEndpoints, CanBeCalledInProcess) {
     EXPECT_EQ(each.times, 1);
 }
 
+TEST_F(NetrpcEndpoints, SayInProcessWhatTheWireWouldOfEmptyAnswers) {
+  Endpoint endpoint;
+  offer("KVS.Get", endpoint);
+  Done done[2];
+  for (auto& each : done)
+    EXPECT_EQ(invoke("KVS.Get", "\x80", each), SY_OK);
+  reply(endpoint.take(), "");
+  fail(endpoint.take(), "");
+  EXPECT_EQ(done[0].reply, "\xc0");
+  EXPECT_EQ(done[1].error, "unknown error");
+}
+
 TEST_F(NetrpcEndpoints, ThatAreMissingAreNotFoundInProcess) {
   Endpoint sign;
   offer("AutoEncrypt.Sign", sign, SY_NETRPC_INSECURE);

@@ -143,6 +143,23 @@ TEST_F(NetrpcLifecycle, AnswersWhatIsInProgressBeforeItIsDrained) {
   drained.wait();
 }
 
+TEST_F(NetrpcLifecycle, CancelsNoCallThatIsAnswered) {
+  Endpoint slow;
+  offer("Slow.Get", slow);
+  auto single = open(kSingle);
+  single.send(request(1, "Slow.Get"));
+  const auto held = slow.take();
+  std::future<void> drained;
+  host.on_loop(0, [&] { // the answer waits behind the drain
+    drained = drain();
+    reply(held, "\xc3");
+  });
+  EXPECT_EQ(single.receive_all(), response(1, "Slow.Get", "\xc3"));
+  EXPECT_EQ(slow.cancelled(0).size(), 0U);
+  single.close();
+  drained.wait();
+}
+
 // The peer has opened it, and asked, before it could know of the end.
 TEST_F(NetrpcLifecycle, ServesAStreamThatMeetsItsGoAway) {
   YamuxPeer multi{open(kMulti)};
@@ -295,6 +312,7 @@ TEST_F(NetrpcLifecycle, EndsNothingButItselfWhenItIsGivenUp) {
   settle();
   other.send(request(2, "Status.Ping").substr(10));
   EXPECT_EQ(other.receive(response(2, "Status.Ping").size()), response(2, "Status.Ping"));
+  EXPECT_EQ(journal.held(), 0) << "the endpoint that has answered can leave";
   sy_netrpc_invocation* invocation = nullptr;
   const sy_netrpc_request call{
       .struct_size = sizeof call,
