@@ -59,11 +59,9 @@ sy_status Instance::begin_anew(std::function<void(Node&)> work, sy_raft_done don
       },
       done,
       context);
-  const bool posted = renewals_.post([this, renewal] {
-    renewal->run(node_);
-    renewing_ = false;
-  });
+  const bool posted = renewals_.post([this, renewal] { renewal->run(node_, renewing_); });
   if (posted) return SY_OK;
+  renewing_ = false;
   renewal->forget();
   return SY_CANCELLED;
 }

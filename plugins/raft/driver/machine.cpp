@@ -51,8 +51,9 @@ sy_status Machine::apply(
         into[position].assign(reinterpret_cast<const char*>(bytes.data()), bytes.size());
       }};
   auto why = make_error();
-  return said(
-      entry_.apply(entry_.context, entries.data(), entries.size(), &taker, &why), why, error);
+  const auto status =
+      said(entry_.apply(entry_.context, entries.data(), entries.size(), &taker, &why), why, error);
+  return status == SY_REVOKED ? SY_INTERNAL : status; // or it would be taken to have left
 }
 
 std::unique_ptr<Machine::View> Machine::capture(std::string& error) const {

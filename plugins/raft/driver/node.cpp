@@ -143,6 +143,7 @@ void Node::let_go() {
         effects.finished);
     new_calls_.clear();
     snapshot_calls_.clear();
+    captured_for_.clear();
     work_.notify_all();
   }
   for (const auto& finished : effects.finished)

@@ -317,6 +317,7 @@ private:
   void tell_ended(const Effects& effects, std::unique_lock<std::mutex>& lock);
   void restore_received(std::unique_lock<std::mutex>& lock);
   void maybe_take_snapshot(std::unique_lock<std::mutex>& lock);
+  void refuse_snapshot_calls(Effects& effects);
   void snapshot_taken(
       const SnapshotMeta& meta, std::shared_ptr<const SnapshotFile> file, const std::string& error);
   void announce_saved();
@@ -388,8 +389,9 @@ private:
   std::shared_ptr<const SnapshotFile>
       known_snapshot_; ///< the latest that the core knows, and sends
   bool taking_snapshot_ = false;
-  std::uint64_t snapshot_tried_ = 0; ///< not again before so many more are applied
-  std::vector<CallId> snapshot_calls_;
+  std::uint64_t snapshot_tried_ = 0;        ///< not again before so many more are applied
+  std::vector<CallId> snapshot_calls_;      ///< that wait for a capture
+  std::vector<CallId> captured_for_;        ///< that wait for the snapshot which is being written
   std::optional<SnapshotMeta> unannounced_; ///< durable, but the state machine is not so far
   std::uint64_t machine_durable_ = 0;
   std::atomic<bool> cancelled_ = false;

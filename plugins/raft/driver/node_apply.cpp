@@ -264,6 +264,7 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
   effects.finished.reserve(commands.size());
   lock.lock();
   if (status == SY_OK && machine_ == machine) {
+    calls_.passed(applied_, effects.finished); // by a snapshot: they have no results here
     for (std::size_t i = 0; i < commands.size(); ++i) {
       if (calls_.awaits(commands[i].index)) {
         calls_.applied(commands[i].index, std::move(results[i]), effects.finished);
@@ -347,8 +348,11 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   Effects effects;
   // The core may not know yet of the latest.
   const auto have = snapshot_ ? snapshot_->meta().index : 0;
-  const auto point = applied_ > have ? core_->snapshot_point(applied_) : std::nullopt;
+  // One that has failed may have part of a batch in its state, behind applied_.
+  const auto point =
+      applied_ > have && machine_usable() ? core_->snapshot_point(applied_) : std::nullopt;
   if (!point) {
+    if (!machine_usable()) refuse_snapshot_calls(effects);
     for (const auto call : std::exchange(snapshot_calls_, {})) {
       if (have == applied_ && have != 0) {
         calls_.finish(call, SY_OK, have, {}, effects.finished);
@@ -373,6 +377,7 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
     return;
   }
   taking_snapshot_ = true;
+  captured_for_ = std::exchange(snapshot_calls_, {});
   snapshot_tried_ = applied_;
   lock.unlock();
   std::string error;
@@ -409,6 +414,12 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   lock.lock();
 }
 
+void Node::refuse_snapshot_calls(Effects& effects) {
+  const auto why = "nothing is applied any more: " + machine_error_;
+  for (const auto call : std::exchange(snapshot_calls_, {}))
+    calls_.finish(call, SY_INTERNAL, 0, why, effects.finished);
+}
+
 /// Without a file `error` says why; empty: the state machine leaves, and the next one is asked.
 void Node::snapshot_taken(
     const SnapshotMeta& meta, std::shared_ptr<const SnapshotFile> file, const std::string& error) {
@@ -418,7 +429,8 @@ void Node::snapshot_taken(
     taking_snapshot_ = false;
     work_.notify_one();
     if (closed()) return;
-    const auto calls = std::exchange(snapshot_calls_, {});
+    const auto calls = std::exchange(captured_for_, {});
+    if (!machine_error_.empty()) refuse_snapshot_calls(effects);
     if (!file && error.empty()) {
       snapshot_tried_ = 0;
       for (const auto call : calls)

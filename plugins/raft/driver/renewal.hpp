@@ -5,6 +5,7 @@
 
 #include <plugins/raft/driver/node.hpp>
 
+#include <atomic>
 #include <functional>
 #include <utility>
 
@@ -30,10 +31,11 @@ public:
   /// Nobody is told, then.
   void forget() noexcept { done_ = nullptr; }
 
-  /// Once.
-  void run(Node& node) {
+  /// Once. `under_way` ends before anybody is told, who may ask again.
+  void run(Node& node, std::atomic<bool>& under_way) {
     auto error = make_error();
     const auto status = at_boundary(&error, [&] { work_(node); });
+    under_way = false;
     std::exchange(done_, nullptr)(context_, status, 0, {}, status == SY_OK ? nullptr : &error);
   }
 

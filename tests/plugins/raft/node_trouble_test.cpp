@@ -287,6 +287,25 @@ TEST_F(RaftTrouble, LetsAnotherServerLeadWhenItCanApplyNothing) {
   }));
 }
 
+TEST_F(RaftTrouble, TakesNoSnapshotOfAStateMachineThatHasJustFailed) {
+  lead_with_one();
+  std::future<Ended> snapshot;
+  {
+    const std::lock_guard applying{one.busy};
+    one.applies = false;
+    one.says =
+        SY_REVOKED; // a failure as any other, although the journal says so of one that leaves
+    static_cast<void>(begin_call(Call::Propose{"b", {}}));
+    ASSERT_TRUE(comes([&] { return one.applies.load(); }));
+    snapshot = begin_call(Call::Snapshot{});
+    EXPECT_EQ(begin_call(Call::Transfer{"nobody"}).get().status, SY_INVALID) << "behind that one";
+  }
+  const auto ended = snapshot.get();
+  EXPECT_EQ(ended.status, SY_INTERNAL);
+  EXPECT_THAT(ended.error, testing::HasSubstr("no such command"));
+  EXPECT_NE(trouble(), "");
+}
+
 TEST_F(RaftTrouble, CanBeAskedAgainToFoundACluster) {
   make();
   node->begin({});
