@@ -142,6 +142,8 @@ void Server::open() {
     const std::lock_guard lock{mutex_};
     machine_ = machine;
   }
+  router_.begin_to_hold();
+  observers_.lead(false); // after a hand-over that has failed, they can read again
   registered_ = std::make_unique<RaftMachine<Machine>>(host_, *machine, SY_RAFT_PERSISTENT);
   held_calls_.end();
 }
@@ -236,13 +238,12 @@ void Server::led(const sy_raft_leadership& leadership) {
   if (led) {
     peers_.stop();
     tombstone_timer_.stop();
+    observers_.lead(false); // also when it leads anew: until it has what another has committed
   }
   if (leads) {
     peers_.start();
     tombstone_timer_.start();
     workers_.post([this] { begin_to_lead(); });
-  } else {
-    observers_.lead(false);
   }
 }
 

@@ -88,7 +88,7 @@ std::string Router::other_leader() const {
 
 void Router::again(CallPointer call, Terms terms, Here here) {
   const auto now = Call::Clock::now();
-  if (call->hold(hold_, now) <= now) return call->fail(kNoLeader);
+  if (!holds_ || call->hold(hold_, now) <= now) return call->fail(kNoLeader);
   const std::lock_guard lock{held_mutex_};
   held_.emplace_back(
       [this, call = std::move(call), terms = std::move(terms), here = std::move(here)]() mutable {

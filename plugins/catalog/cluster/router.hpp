@@ -58,6 +58,9 @@ public:
   /// soon.
   [[nodiscard]] std::string other_leader() const;
 
+  /// The workers run. A catalog that a reload adds is called before that, and may never come to it.
+  void begin_to_hold() noexcept { holds_ = true; }
+
   /// The call could not be answered here, as another server leads or none: decides again soon, for
   /// as long as calls are held.
   void again(CallPointer call, Terms terms, Here here);
@@ -105,6 +108,7 @@ private:
   };
 
   std::map<const sy_netrpc_call*, Forwarded> forwarded_;
+  std::atomic<bool> holds_ = false;
   std::atomic<bool> ended_ = false;
   std::mutex held_mutex_; ///< after mutex_
   std::vector<Workers::Task> held_;
