@@ -8,14 +8,15 @@ namespace {
 constexpr std::string_view kTables =
     "peerings peering-secrets connect-ca-builtin config-entries nodes services checks";
 
+constexpr std::chrono::milliseconds kUnreadPause{100};
+
 } // namespace
 
 Instance::Instance(Host host, std::string_view config)
     : server_{host, parse_config(config)},
       sessions_{host},
       upkeep_{server_, sessions_},
-      identity_{server_},
-      observer_{host, "peering", kTables, *this} {
+      identity_{server_} {
   services_.push_back(peering::management(server_, management_));
   services_.push_back(peer_stream(server_, sessions_, upkeep_));
 }
@@ -23,6 +24,7 @@ Instance::Instance(Host host, std::string_view config)
 void Instance::activate() {
   server_.worker().start(server_.host(), "peering", 1);
   upkeep_.begin();
+  if (!observer_) observer_.emplace(server_.host(), "peering", kTables, *this);
   look_soon();
 }
 
@@ -39,10 +41,20 @@ void Instance::look_soon() {
   if (looks_.exchange(true)) return; // a look that is to come sees this change, too
   const auto look = [this] {
     looks_ = false;
+    look_again_if_unread();
     server_.look([this] { identity_.look(); });
     upkeep_.look_soon();
   };
   if (!server_.worker().post(look)) looks_ = false;
+}
+
+/// A catalog that takes over tells of itself a moment before it can be read.
+void Instance::look_again_if_unread() {
+  if (server_.records().readable() || std::exchange(looks_again_, true)) return;
+  server_.worker().at(Workers::Clock::now() + kUnreadPause, [this] {
+    looks_again_ = false;
+    look_soon();
+  });
 }
 
 void Instance::leave() {

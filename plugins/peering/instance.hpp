@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -45,6 +46,7 @@ public:
 
 private:
   void look_soon();
+  void look_again_if_unread();
   void leave();
 
   Server server_;
@@ -54,7 +56,9 @@ private:
   Identity identity_;
   std::vector<GrpcService> services_;
   std::atomic<bool> looks_ = false;
-  const CatalogObserver<Instance> observer_;
+  bool looks_again_ = false; ///< the worker's
+  /// From when there is a worker: calls come before that, and must not find that this server leads.
+  std::optional<CatalogObserver<Instance>> observer_;
 };
 
 } // namespace switchyard::peering

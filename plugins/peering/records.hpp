@@ -24,6 +24,11 @@ class Records {
 public:
   explicit Records(const CatalogState& catalog) noexcept : catalog_{catalog} {}
 
+  /// False while the catalog is being swapped: the others throw then.
+  [[nodiscard]] bool readable() const {
+    return catalog_.read([](const CatalogReader&) {}) == SY_OK;
+  }
+
   [[nodiscard]] std::optional<messages::Peering> peering(std::string_view id) const;
   [[nodiscard]] std::optional<messages::Peering> peering_named(std::string_view name) const;
   [[nodiscard]] std::vector<messages::Peering> peerings() const;

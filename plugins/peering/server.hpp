@@ -74,7 +74,7 @@ public:
   [[nodiscard]] GrpcStatus refuse(std::string_view text) const;
 
   /// Runs `body`, which reads the catalog for nobody, and logs what it throws; but not that the
-  /// catalog is being swapped, for the next one tells of itself.
+  /// catalog is being swapped, for then all is looked at again.
   void look(const std::function<void()>& body) const;
 
   /// Goes on after that time.
