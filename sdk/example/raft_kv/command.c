@@ -117,15 +117,17 @@ static void answer_get(kv_service* service, kv_session* session, const char* key
   kv_machine* const machine = &service->machine;
   char* answer = NULL;
   pthread_mutex_lock(&machine->mutex);
-  const int displaced = machine->displaced;
-  const char* const value = displaced ? NULL : kv_store_get(machine->store, key);
+  const char* const none = machine->placed      ? "err not found"
+                           : machine->displaced ? DISPLACED
+                                                : "err the state is not here yet: ask again";
+  const char* const value = machine->placed ? kv_store_get(machine->store, key) : NULL;
   if (value != NULL) {
     const size_t size = strlen(value) + 4;
     answer = malloc(size);
     if (answer != NULL) snprintf(answer, size, "ok %s", value);
   }
   pthread_mutex_unlock(&machine->mutex);
-  kv_session_answer(session, answer != NULL ? answer : displaced ? DISPLACED : "err not found");
+  kv_session_answer(session, answer != NULL ? answer : none);
   free(answer);
 }
 

@@ -8,7 +8,7 @@ int kv_machine_init(kv_machine* machine, size_t padding) {
   machine->store = kv_store_create();
   machine->restored = NULL;
   machine->applied = machine->restored_index = 0;
-  machine->displaced = 0;
+  machine->placed = machine->displaced = 0;
   machine->padding = padding;
   return machine->store != NULL && pthread_mutex_init(&machine->mutex, NULL) == 0;
 }
@@ -102,6 +102,7 @@ static void restored(void* context, uint32_t keep) {
 static void placed(void* context, uint32_t is) {
   kv_machine* const machine = context;
   pthread_mutex_lock(&machine->mutex);
+  machine->placed = is != 0;
   machine->displaced = !is;
   pthread_mutex_unlock(&machine->mutex);
 }

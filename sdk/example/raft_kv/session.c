@@ -123,7 +123,7 @@ static void take_line(kv_session* session) {
       end(session, SY_CLOSE_DRAINED);
       return;
     }
-    if (session->size == KV_LINE_MAX) {
+    if (session->size >= KV_LINE_MAX) {
       end(session, SY_CLOSE_LIMIT);
       return;
     }

@@ -277,13 +277,13 @@ static char* next_line(input* in) {
 
 /* Turns hexadecimal into what it stands for, in place; the size, or SIZE_MAX. */
 static size_t unhex(char* text) {
+  static const char kDigits[] = "0123456789abcdef";
   size_t size = 0;
   for (const char* at = text; *at != '\0'; at += 2) {
-    unsigned byte = 0;
-    if (at[1] == '\0' || strspn(at, "0123456789abcdef") < 2 || sscanf(at, "%2x", &byte) != 1) {
-      return SIZE_MAX;
-    }
-    text[size++] = (char)byte;
+    const char* const high = memchr(kDigits, at[0], 16);
+    const char* const low = memchr(kDigits, at[1], 16);
+    if (high == NULL || low == NULL) return SIZE_MAX;
+    text[size++] = (char)((high - kDigits) << 4 | (low - kDigits));
   }
   text[size] = '\0';
   return size;
