@@ -11,7 +11,8 @@ namespace switchyard {
 
 /// Runs `body`, which returns nothing or a sy_status, and turns an escaping exception into a
 /// status and, when there is an `error`, its sentence: no exception may cross the C ABI. Every
-/// function pointer that the wrapper hands out runs in this; nothing else catches `...`.
+/// function pointer that the wrapper hands out runs in this, unless its comment says that it must
+/// not throw; nothing else catches `...`.
 template <class Body>
 [[nodiscard]] sy_status at_boundary(sy_error* error, Body&& body) noexcept {
   try {

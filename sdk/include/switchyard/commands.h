@@ -16,7 +16,7 @@ typedef struct sy_commands {
   uint32_t reserved;
 
   /* Carries out `request`, a JSON object with "command". `done` as its type says: before the
-   * provider has stopped, and within 30 s, which is as long as an operator waits. SY_INVALID: not
+   * provider has stopped, and if it can within the 30 s that an operator waits. SY_INVALID: not
    * such an object, and then no answer comes. [any thread] */
   sy_status (*carry_out)(void* provider, sy_string request, sy_control_done done, void* context);
 } sy_commands;

@@ -6,7 +6,7 @@
 namespace switchyard {
 
 /// Lets one coroutine wait until anybody says something, again and again. What is said while it
-/// does not wait ends its next wait at once. Any thread.
+/// does not wait ends its next wait at once. It must not be destroyed while it waits. Any thread.
 class Signal {
 public:
   /// May go on with the coroutine inside.

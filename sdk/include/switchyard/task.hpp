@@ -86,7 +86,8 @@ public:
 } // namespace detail
 
 /// A coroutine that begins when it is awaited or started, and is owned: destroying the Task while
-/// it waits ends it there, with everything in its frame. One thread, that of its loop.
+/// it waits ends it there, with everything in its frame, unless what it waits for forbids that. One
+/// thread, that of its loop.
 template <class T>
 class [[nodiscard]] Task {
 public:

@@ -84,7 +84,7 @@ void Guests::enter(Connection connection) {
   room.guests.emplace_front(*this, room, loops_, std::move(connection));
   {
     const std::lock_guard lock{mutex_};
-    ++guests_; // also in a drain: let_finish() comes to this room after it
+    ++guests_; // also in a drain, which may have been in this room already
   }
   room.guests.front().begin(room.guests.begin());
 }

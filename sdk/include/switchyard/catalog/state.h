@@ -42,7 +42,7 @@ typedef struct sy_catalog_reader {
       sy_catalog_visit visit,
       void* context);
 
-  /* Another number whenever a snapshot has taken the place of this server's state, and not for a
+  /* Another number whenever a snapshot has taken the place of this server's state, and seldom for a
    * swap or a restart. Minor 2. */
   uint64_t restores;
 } sy_catalog_reader;

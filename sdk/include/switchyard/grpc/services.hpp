@@ -17,7 +17,8 @@
 namespace switchyard {
 
 /// The methods of a service, each a function or a coroutine. Several calls run at a time, on any
-/// thread. What a handler throws fails its call as internal and is logged.
+/// thread. What a handler throws is logged, and fails its call as internal; as unavailable where
+/// that drops its GrpcAnswer.
 class GrpcMethods {
 public:
   /// Unary and server-streaming methods refuse a request of more than `request_max` bytes as

@@ -42,7 +42,7 @@ typedef struct sy_grpc_metadata_entry {
   sy_bytes value;
 } sy_grpc_metadata_entry;
 
-/* In the order of the wire; a key may repeat. */
+/* A key may repeat, and its values are in the order of the wire. */
 typedef struct sy_grpc_metadata {
   const sy_grpc_metadata_entry* entries;
   size_t count;
@@ -60,9 +60,9 @@ typedef uint32_t sy_grpc_kind;
  * for each operation that returned SY_OK, never from inside it. [any thread] */
 typedef void (*sy_grpc_sent)(void* context, sy_status status);
 
-/* SY_OK: a message, borrowed for the call. SY_CLOSED: the other side has sent its last one,
- * or a client has gone whose cancellation gRPC tells just afterwards.
- * SY_CANCELLED: the call is over. Otherwise as sy_grpc_sent. [any thread] */
+/* SY_OK: a message, borrowed for the call. SY_CLOSED: none follows, as the other side has sent its
+ * last one, or as the call has failed, which is told afterwards. SY_CANCELLED: the call is over.
+ * Otherwise as sy_grpc_sent. [any thread] */
 typedef void (*sy_grpc_received)(void* context, sy_status status, sy_bytes message);
 
 #ifdef __cplusplus

@@ -106,7 +106,7 @@ typedef struct sy_raft_machine {
   /* Writes the frozen state. */
   sy_status (*write)(void* context, void* view, const sy_raft_sink* sink, sy_error* error);
 
-  /* `view` is not needed any more. After write, whatever that returned. */
+  /* `view` is not needed any more. After write, whatever that returned, or without one. */
   void (*release)(void* context, void* view);
 
   /* Reads a snapshot that stands for all entries up to `index` into a new state beside the present
@@ -118,17 +118,17 @@ typedef struct sy_raft_machine {
    * is dropped. */
   void (*restored)(void* context, uint32_t keep);
 
-  /* Leader, role or term have changed; the last of several changes may be the only one told. NULL:
-   * never told. */
+  /* The leader has changed, or there is none; the last of several changes may be the only one told.
+   * NULL: never told. */
   void (*leadership)(void* context, const sy_raft_leadership* leadership);
 
-  /* 1: it stands where the log is, and is applied to from now on. 0: another state machine has
+  /* 1: it has the snapshot; what is behind that is applied now. 0: another state machine has
    * taken its place, and this one stands still: what is read there is old. Told before a verify or
    * a barrier ends that began after it. NULL: never told. */
   void (*placed)(void* context, uint32_t placed);
 } sy_raft_machine;
 
-/* Called exactly once, never from inside the call that asked for it. `index` and `result` say
+/* Called once if the call has returned SY_OK, never from inside it. `index` and `result` say
  * something with SY_OK only; `error` is valid during the call, and NULL with SY_OK. [any thread] */
 typedef void (*sy_raft_done)(
     void* context, sy_status status, uint64_t index, sy_bytes result, const sy_error* error);

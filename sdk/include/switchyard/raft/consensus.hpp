@@ -70,15 +70,18 @@ public:
     if (const auto raft = handle_.lease()) raft->durable(raft.provider(), index);
   }
 
-  /// Shows the present state to `look`, inside the call.
+  /// Shows the present state to `look`, inside the call. What it throws becomes the status.
   template <class Look>
   sy_status state(Look look) const {
     const auto raft = handle_.lease();
     if (!raft) return SY_REVOKED;
-    return raft->state(
-        raft.provider(),
-        [](void* context, const sy_raft_state* state) { (*static_cast<Look*>(context))(*state); },
-        &look);
+    std::pair<Look&, sy_status> looking{look, SY_OK};
+    const sy_raft_tell tell = [](void* context, const sy_raft_state* state) noexcept {
+      auto& self = *static_cast<decltype(looking)*>(context);
+      self.second = at_boundary([&] { static_cast<void>(self.first(*state)); });
+    };
+    const auto status = raft->state(raft.provider(), tell, &looking);
+    return status == SY_OK ? looking.second : status;
   }
 
 private:
@@ -109,7 +112,8 @@ private:
 ///     void restored(bool keep);
 ///
 /// and, if it wants to be told, void leadership(const sy_raft_leadership&) and void placed(bool).
-/// They report by throwing Failure. Made and destroyed on control.
+/// apply, capture, restore and what writes report by throwing Failure; applied must not throw, and
+/// what the others throw is lost. Made and destroyed on control.
 template <class T>
 class RaftMachine {
 public:

@@ -1,6 +1,6 @@
 //! The connections of an instance: each is a guest, in the room of the loop that accepted it.
 //!
-//! A panic must not reach the host: every function that it calls runs in `catch_unwind`. What would
+//! A panic must not reach the host: every step runs in `catch_unwind`, and no `Drop` may panic. What would
 //! keep the code in memory is avoided here, too: no `thread_local!`, no `std::thread`, no `println!`.
 
 use crate::abi::{self, Bytes, CloseReason, Connection, Host, Loops, Status, Text, Timer};
