@@ -34,6 +34,11 @@ class Catalog(Clustered):
     def speaker(self, member):
         return self.enterContext(contextlib.closing(Speaker(member.server.address)))
 
+    def ask(self, member, method, request):
+        """The answer, on a connection that is closed again: who polls would reach the limit of a client."""
+        with contextlib.closing(Speaker(member.server.address)) as speaker:
+            return speaker.call(method, pack(request))[1]
+
     def test_every_value_is_read_as_it_was_set(self):
         (member,) = self.cluster(1)
         until(member.serves, "a leader")
@@ -124,10 +129,10 @@ class Catalog(Clustered):
         follower, third = (member for member in members if member is not leader)
 
         def stale(member):
-            return self.speaker(member).call("KVS.Get", pack({"Key": "any", "AllowStale": True}))[1]
+            return self.ask(member, "KVS.Get", {"Key": "any", "AllowStale": True})
 
         def stats(member):
-            return self.speaker(member).call("Status.RaftStats", pack({}))[1]["LastContact"]
+            return self.ask(member, "Status.RaftStats", {})["LastContact"]
 
         self.assertEqual((stale(leader)["LastContact"], stats(leader)), (0, b"0"))
         until(lambda: stale(follower)["KnownLeader"], "the follower knows the leader")
@@ -151,7 +156,7 @@ class Catalog(Clustered):
         write = pack({"Op": "set", "DirEnt": {"Key": "any"}})
         self.assertEqual(self.speaker(follower).call("KVS.Apply", write)[0], "")
         leader.kill()
-        until(lambda: self.speaker(follower).call("Status.Leader", pack({}))[1] == b"", "nobody leads")
+        until(lambda: self.ask(follower, "Status.Leader", {}) == b"", "nobody leads")
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             waits = pool.submit(self.speaker(follower).call, "KVS.Apply", write)
             command("plugin", "swap", "catalog", "--socket", follower.server.socket)
