@@ -58,9 +58,10 @@ Channel::Received Channel::receive() const {
   header.msg_control = rights.bytes.data();
   header.msg_controllen = CMSG_LEN(sizeof(int)); // the kernel hands out no second one
   ssize_t size = -1;
+  // An end that was closed with messages unread is told once, and before those that it has sent.
   do {
     size = ::recvmsg(socket_.get(), &header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-  } while (size < 0 && errno == EINTR);
+  } while (size < 0 && (errno == EINTR || errno == ECONNRESET));
 
   Received received;
   if (size < 0) {

@@ -97,7 +97,9 @@ public:
       const auto call = next();
       const auto* told = std::get_if<Call>(&call.message);
       if (told == nullptr) leave(EXIT_FAILURE);
-      answer(carry_out(*told));
+      const auto outcome = carry_out(*told);
+      tell_metrics(); // those of init() before the generation that it follows takes them along
+      answer(outcome);
       if (told->function == Function::Stop) return;
     }
   }
@@ -157,8 +159,7 @@ private:
       case Function::Init: return init(error);
       case Function::Start: return make("start()", [&] { return api_->start(instance_, &error); });
       case Function::Activate: return activate(error);
-      case Function::Health:
-        return make("health()", [&] { return api_->health(instance_, &error); });
+      case Function::Health: return health(error);
       case Function::Drain: return drain(call.deadline);
       case Function::AbortAll: return abort_all();
       case Function::Stop: return stop(error);
@@ -219,6 +220,18 @@ private:
     return SY_OK;
   }
 
+  /// Also of the loops: clients that stay for days bring no connection that would show a stuck one.
+  sy_status health(sy_error& error) {
+    const auto now = Clock::now();
+    if (instance_services_.turns == 0) {
+      turns_due_ = now + config_->limits.control_timeout;
+      static_cast<void>(instance_services_.loops_left(now)); // the next call looks
+    } else if (now >= turns_due_) {
+      return fail(&error, SY_TIMED_OUT, "a loop has had no turn for limits.control_timeout");
+    }
+    return make("health()", [&] { return api_->health(instance_, &error); });
+  }
+
   sy_status drain(std::uint64_t deadline) {
     // What the host has passed before it asked is the plugin's already.
     on_each_lane([](ChildLane& lane) { lane.take_all(); });
@@ -274,7 +287,6 @@ private:
       if (!still_called) api_->destroy(std::exchange(instance_, nullptr));
       return SY_OK;
     });
-    tell_metrics(); // a gauge goes down with what it counts
     const auto left = instance_services_.leftovers(Clock::now() + kLeftoversLimit);
     if (!left.empty()) write_log(SY_LOG_WARN, "ends with its process: " + left);
     return destroyed;
@@ -299,6 +311,7 @@ private:
   const Channel control_;
   std::atomic<std::uint64_t> lost_lines_{0};
   std::map<std::string, double> told_; ///< of each metric
+  Clock::time_point turns_due_;        ///< of the loops, as health() has asked for them
   Log log_{spdlog::level::warn, LogFormat::Plain};
   std::shared_ptr<const Config> config_;
   Loops loops_;

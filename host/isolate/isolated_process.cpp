@@ -131,12 +131,12 @@ void IsolatedProcess::see_out(Clock::time_point until) {
   pollfd ended{child_.ended(), POLLIN, 0};
   ::poll(&ended, 1, milliseconds_until(until));
   static_cast<void>(hear());
-  read_output();
+  read_last_output();
   child_.end();
 }
 
 std::string IsolatedProcess::end(std::string why) {
-  read_output();
+  read_last_output();
   const auto by_itself = child_.has_ended();
   const auto status = child_.end();
   if (by_itself) return ending(status);
@@ -186,6 +186,12 @@ void IsolatedProcess::read_output() {
       output_line_.clear();
     }
   }
+}
+
+/// Also a line that it has not ended.
+void IsolatedProcess::read_last_output() {
+  read_output();
+  if (!output_line_.empty()) events_.line(SY_LOG_WARN, std::exchange(output_line_, {}));
 }
 
 /// Or is about to.

@@ -76,6 +76,7 @@ private:
   [[nodiscard]] bool send(const Message& message, int descriptor, Clock::time_point until);
   [[nodiscard]] std::optional<Answer> hear();
   void read_output();
+  void read_last_output();
   [[nodiscard]] bool has_ended() const;
 
   const std::string program_;

@@ -166,7 +166,8 @@ void Lane::taken(Waiting sent) {
 /// Copies between the wire, whose TLS stays here, and the process.
 void Lane::carry(Waiting sent) {
   if (!sent.inner.open()) return refuse(*sent.connection);
-  const auto inner = Connection::open(owner_, std::move(sent.inner).release(), {});
+  const auto uncounted = owner_.next_trial_id(); // the client's connection is counted
+  const auto inner = Connection::open(owner_, std::move(sent.inner).release(), {}, uncounted);
   if (!inner) return refuse(*sent.connection);
   (*inner)->set_within_process(); // as if: the other end is not far
   auto carried = std::make_unique<Carried>(Carried{*this, sent.passed.id, nullptr});

@@ -125,7 +125,7 @@ class Serving(unittest.TestCase):
                     with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
                         exchange(connection, LARGE, bytes([tag]))
                 self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
-                self.assertEqual(plugin(server)["errors"], 0)
+                self.assertEqual((server.status()["connections"]["accepted"], plugin(server)["errors"]), (6, 0))
 
     def test_limits_hold_over_there(self):
         with Server(plugins=ECHO, limits={"connections_per_client": 2}) as server:
@@ -157,6 +157,14 @@ class Serving(unittest.TestCase):
             command("plugin", "swap", "echo", "--socket", server.socket)
             echo(server.address, STREAM)
             counted(4)
+
+    def test_what_was_counted_in_the_server_goes_on_over_there(self):
+        with Server(plugins={"echo": {"library": "echo.so"}}) as server:
+            echo(server.address, STREAM)
+            server.file.write_text(configuration(server.file.parent, plugins=ECHO))
+            command("reload", "--socket", server.socket)
+            self.assertTrue(settles(lambda: len(plugin(server)["generations"]) == 1))
+            self.assertEqual(server.metrics().get("switchyard_echo_connections_total"), 1)
 
     def test_says_where_it_is(self):
         with Server(plugins=ECHO) as server:
@@ -291,7 +299,7 @@ class Versions(VersionCase):
     """The plugin of swapped/ in a process of its own."""
 
     INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_fail_in_init", "swapped_hang_in_init", "swapped_shout_in_init", "swapped_unwell",
-                 "swapped_answers", "swapped_no_answer", "swapped_close_at_once")
+                 "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve")
 
     def write(self, limits=(), swap=(), **settings):
         settings = {"library": self.good, "isolation": "process", **settings}
@@ -425,6 +433,13 @@ class Versions(VersionCase):
             os.kill(pid, signal.SIGKILL)
             self.assertEqual(wire.read_to_end(connection), b"good\n", "nobody had taken it")
         process.stop()
+
+    def test_one_whose_loop_is_stuck_is_not_well(self):
+        self.write(library=self.directory / "swapped_hang_in_serve.so", limits={"control_timeout": "4s" if SANITIZED else "2s"})
+        process = self.start()
+        with wire.dial(self.address) as connection:
+            wire.send(connection, bytes([SWAPPED]))
+            process.wait_for_line("plugin.swapped: not well: .*a loop has had no turn")
 
     def test_one_that_takes_nothing_is_started_again(self):
         self.write(limits={"control_timeout": "4s" if SANITIZED else "2s", "restart_wait": "60s"})

@@ -38,6 +38,15 @@ TEST(Channel, KeepsMessagesApart) {
   EXPECT_EQ(theirs.receive().heard, Heard::Nothing);
 }
 
+TEST(Channel, HasTheLastWordsOfAnEndThatHasNotReadEverything) {
+  auto [ours, theirs] = Channel::pair();
+  EXPECT_EQ(ours.send(Drained{}), Sent::Whole);
+  EXPECT_EQ(theirs.send(Taken{}), Sent::Whole);
+  theirs = Channel{};
+  EXPECT_EQ(ours.receive().message, Message{Taken{}});
+  EXPECT_EQ(ours.receive().heard, Heard::End);
+}
+
 TEST(Channel, CarriesADescriptor) {
   const auto [ours, theirs] = Channel::pair();
   std::array<int, 2> pipe{};

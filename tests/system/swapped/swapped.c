@@ -161,11 +161,25 @@ static int descend(const volatile char* above, int depth) {
 }
 #endif
 
+#if defined(HANG_IN_DESTRUCTOR)
+static int has_served; /* so that no trial process finds it */
+
+__attribute__((destructor)) static void unloaded(void) {
+  while (has_served)
+    pause();
+}
+#endif
+
 static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* connection) {
   const sy_bytes says = {SAYS, sizeof SAYS - 1};
   size_t written = 0;
 #if defined(CRASH_IN_SERVE)
   __builtin_trap();
+#elif defined(HANG_IN_SERVE)
+  for (;;)
+    pause();
+#elif defined(HANG_IN_DESTRUCTOR)
+  has_served = 1;
 #elif defined(RECURSES)
   if (descend(SAYS, (int)protocol) != 0) return SY_INTERNAL;
 #endif
