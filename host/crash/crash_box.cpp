@@ -21,8 +21,9 @@ namespace switchyard::host {
 
 namespace {
 
-constexpr std::array kFatal{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP};
+constexpr std::array kFatal{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS};
 constexpr std::size_t kSlots = 256;
+constexpr std::size_t kRecordMax = 1024; // bytes, also of the line
 constexpr int kReaderLimitMs = 500;
 constexpr std::size_t kStackLooked = 16'384; // bytes from the top that are looked through for calls
 
@@ -69,7 +70,7 @@ private:
     return *this << std::string_view{digits, static_cast<std::size_t>(end - digits)};
   }
 
-  char text_[1024];
+  char text_[kRecordMax];
   std::size_t size_ = 0;
 };
 
@@ -122,6 +123,7 @@ std::string_view name_of(int signal) noexcept {
   case SIGFPE: return "SIGFPE";
   case SIGILL: return "SIGILL";
   case SIGABRT: return "SIGABRT";
+  case SIGSYS: return "SIGSYS";
   default: return "SIGTRAP";
   }
 }
@@ -178,9 +180,10 @@ void handle(int signal, siginfo_t* info, void* context) {
     const timespec report_limit{1, 0};
     ::nanosleep(&report_limit, nullptr);
   }
-  // As if this had not been here: the instruction is met again, or the signal sent again.
+  // As if this had not been here: the instruction is met again, or the signal sent again. A
+  // breakpoint and a system call that a filter has refused lie behind the program counter.
   ::sigaction(signal, &before[static_cast<std::size_t>(signal)], nullptr);
-  if (info->si_code <= 0) ::raise(signal);
+  if (info->si_code <= 0 || signal == SIGTRAP || signal == SIGSYS) ::raise(signal);
 }
 
 } // namespace
@@ -217,7 +220,7 @@ LoadedCode::~LoadedCode() {
 
 bool install_crash_box(const std::string& file) {
   const int made = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (made < 0) return false;
+  static_cast<void>(::fallocate(made, FALLOC_FL_KEEP_SIZE, 0, kRecordMax)); // the disk may fill
   if (const int old = record.exchange(made); old >= 0) ::close(old);
 
   struct sigaction action {};
@@ -227,7 +230,7 @@ bool install_crash_box(const std::string& file) {
   sigemptyset(&action.sa_mask);
   for (const int signal : kFatal)
     ::sigaction(signal, &action, &before[static_cast<std::size_t>(signal)]);
-  return true;
+  return made >= 0;
 }
 
 std::optional<CrashRecord> parse_crash_record(std::string_view text) {
@@ -266,7 +269,7 @@ std::optional<CrashRecord> parse_crash_record(std::string_view text) {
 
 std::optional<CrashRecord> read_crash_record(const std::string& file) {
   std::ifstream input{file, std::ios::binary};
-  std::string text(1024, '\0');
+  std::string text(kRecordMax, '\0');
   input.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<std::size_t>(input.gcount()));
   return parse_crash_record(text);

@@ -43,10 +43,10 @@ private:
   void* slot_;
 };
 
-/// From now on SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT and SIGTRAP write a line to standard error
-/// and a record to `file`, whose former contents are lost, before they end the process as they
-/// would have: by the same signal, at the same instruction, with the same core. False when `file`
-/// cannot be made.
+/// From now on SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP and SIGSYS write a line to
+/// standard error and a record to `file`, whose former contents are lost, before they end the
+/// process as they would have: by the same signal, at the same instruction, with the same core.
+/// False when `file` cannot be made: then there is only the line.
 [[nodiscard]] bool install_crash_box(const std::string& file);
 
 /// The record that a process before this one has left in `file`. Nothing when it has not crashed.

@@ -13,7 +13,7 @@ public:
   SignalsBlocked() noexcept {
     sigset_t all;
     sigfillset(&all);
-    for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP})
+    for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS})
       sigdelset(&all, fault);
     pthread_sigmask(SIG_SETMASK, &all, &before_);
   }

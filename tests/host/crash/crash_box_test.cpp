@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include <csignal>
@@ -158,6 +159,29 @@ TEST_F(CrashBox, BlamesNobodyForWhatIsNobodys) {
 TEST_F(CrashBox, LeavesASignalThatIsSentAsItIs) {
   EXPECT_EQ(crash([] { ::kill(::getpid(), SIGBUS); }), SIGBUS);
   EXPECT_THAT(said, HasSubstr("signal=7 (SIGBUS)"));
+}
+
+TEST_F(CrashBox, DoesNotGoOnBehindABreakpoint) {
+#if defined(__x86_64__)
+  EXPECT_EQ(crash([] { __asm__("int3"); }), SIGTRAP);
+#else
+  EXPECT_EQ(crash([] { __asm__("brk #0"); }), SIGTRAP);
+#endif
+  EXPECT_THAT(said, HasSubstr("signal=5 (SIGTRAP)"));
+}
+
+TEST_F(CrashBox, TellsOfASystemCallThatWasRefused) {
+  EXPECT_EQ(crash([] { ::raise(SIGSYS); }), SIGSYS);
+  EXPECT_THAT(said, HasSubstr("(SIGSYS)"));
+}
+
+TEST_F(CrashBox, HasRoomForItsRecordBeforeTheDiskIsFull) {
+  EXPECT_EQ(crash([] {}), 0);
+
+  struct stat made {};
+
+  ASSERT_EQ(::stat(file().c_str(), &made), 0);
+  EXPECT_GT(made.st_blocks, 0);
 }
 
 TEST_F(CrashBox, LeavesNothingWhenNothingHappens) {
