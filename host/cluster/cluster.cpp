@@ -9,6 +9,7 @@
 
 #include <boost/json/array.hpp>
 
+#include <algorithm>
 #include <memory>
 #include <span>
 #include <string>
@@ -154,12 +155,12 @@ ControlReply bootstrap(const Cluster::Post& post, const Raft& raft, const json::
   };
 
   std::vector<Founder> founders;
-  if (const auto* list = request.if_contains("servers"); list != nullptr && list->is_array()) {
-    for (const auto& one : list->get_array()) {
-      if (const auto* server = one.if_object()) {
-        founders.push_back({text(*server, "id"), text(*server, "address")});
-      }
-    }
+  if (const auto* list = request.if_contains("servers")) {
+    // Whoever has meant several is not to get a cluster of one, for good.
+    if (!list->is_array() || !std::ranges::all_of(list->get_array(), &json::value::is_object))
+      return failure(R"("servers" takes an array of objects with "id" and "address")");
+    for (const auto& one : list->get_array())
+      founders.push_back({text(one.get_object(), "id"), text(one.get_object(), "address")});
   }
   if (founders.empty()) { // this server alone
     const auto status = raft->state(

@@ -3,6 +3,7 @@
 #include <host/config/parse.hpp>
 #include <host/control/server.hpp>
 #include <host/crash/crash_box.hpp>
+#include <host/crash/signal_stack.hpp>
 #include <host/json/member.hpp>
 #include <host/plugin/file_descriptor.hpp>
 #include <host/reload/reloads.hpp>
@@ -81,6 +82,8 @@ std::optional<std::string> mistaken(const json::object& request) {
     if (!value->is_string() || value->get_string().find('\0') != json::string::npos)
       return '"' + key + "\" takes a string without NUL";
   }
+  const bool plans = command == "reload" || command == "plugin.swap" || command == "plugin.canary";
+  if (flag(request, "dry_run") && !plans) return command + R"( takes no "dry_run")";
   if (flag(request, "keep") && flag(request, "discard")) return R"("keep" excludes "discard")";
   return std::nullopt;
 }
@@ -406,6 +409,7 @@ private:
 
 int run(const Config& config, const Complain& complain) {
   std::signal(SIGPIPE, SIG_IGN); // a peer that has gone is an error code of the write
+  const SignalStack for_crashes; // this thread calls into plugins for the command line
   Log log{
       log_level(config.host.log_level), log_format(STDERR_FILENO, std::getenv("JOURNAL_STREAM"))};
   auto inherited = Inherited::take();

@@ -350,8 +350,8 @@ void Server::begin_drain(std::function<void()> done) {
     for (const auto& acceptor : loop.acceptors)
       acceptor->drain_and_close();
   });
-  if (in_use_.listening.outlives()) wait_for_first_words();
   serve_what_has_spoken();
+  wait_for_first_words();
   const auto deadline = Loop::Clock::now() + config_.limits.drain_timeout;
   plugins_->drain(static_cast<std::uint64_t>(deadline.time_since_epoch().count()), std::move(done));
 }
@@ -365,16 +365,17 @@ Server::End Server::finish() {
   return plugins_ ? shut_down_now() : End::Clean;
 }
 
-/// Whoever has connected would have waited for the next server, were it not that this one was
-/// quick: it is heard, if it speaks soon.
+/// Who has begun with TLS is heard, if it speaks soon. So is whoever has connected, when that would
+/// have waited for the next server, were it not that this one was quick.
 void Server::wait_for_first_words() {
   const auto deadline = Loop::Clock::now() + std::min<Loop::Clock::duration>(
                                                  kFirstWordsMax, config_.limits.handshake_timeout);
+  const bool everybody = in_use_.listening.outlives();
   std::atomic<bool> silent{true};
   while (silent && Loop::Clock::now() < deadline) {
     silent = false;
-    on_each_loop_or_exit([&silent](LoopStages& loop) {
-      if (!loop.openings.empty()) silent = true;
+    on_each_loop_or_exit([&silent, everybody](LoopStages& loop) {
+      if (everybody ? !loop.openings.empty() : loop.openings.any_under_tls()) silent = true;
     });
     if (silent) std::this_thread::sleep_for(kFirstWordsPoll);
   }

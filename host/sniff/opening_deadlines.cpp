@@ -35,6 +35,12 @@ void OpeningDeadlines::arm() {
   });
 }
 
+bool OpeningDeadlines::any_under_tls() {
+  return std::any_of(opening_.begin(), opening_.end(), [](Connection& connection) {
+    return connection.tls() != nullptr;
+  });
+}
+
 bool OpeningDeadlines::any_readable() {
   std::uint8_t byte = 0;
   std::size_t transferred = 0;

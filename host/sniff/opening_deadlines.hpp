@@ -24,6 +24,9 @@ public:
 
   [[nodiscard]] bool empty() const noexcept { return opening_.empty(); }
 
+  /// One of them has begun with TLS, and so may say its first word a round trip or two later.
+  [[nodiscard]] bool any_under_tls();
+
   /// One of them has sent bytes that nobody has read yet.
   [[nodiscard]] bool any_readable();
 

@@ -77,6 +77,8 @@ class ClusterCommand(unittest.TestCase):
         try:
             self.assertEqual(self.peers(one)["servers"], [])
             self.assertIn("--yes", self.on(one, "bootstrap", expected=2))
+            for mistake in "s1=127.0.0.1:8300", ["s1=127.0.0.1:8300"]:
+                self.assertIn("takes an array of objects", one.server.ask("cluster.bootstrap", servers=mistake)["error"])
             self.on(one, "bootstrap", "--yes")
             until(one.leads, one.exchange("state"))
             self.assertIn("already", self.on(one, "bootstrap", "--yes", expected=1))

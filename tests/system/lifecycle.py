@@ -410,6 +410,16 @@ class Drain(unittest.TestCase):
                     connection.close()
             self.assertEqual(server.wait(), 0)
 
+    def test_a_handshake_that_has_begun_is_served(self):
+        certificate, key = authority.issue("drained")
+        tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
+        with Server(tls=tls) as server, wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
+            server.signal(signal.SIGTERM)
+            server.wait_for_line("draining connections=1")
+            wire.ping(connection, opening=bytes([RPC]))
+            connection.close()
+            self.assertEqual(server.wait(), 0)
+
     def test_idle_connections_do_not_hold_it_up(self):
         with Server(limits={"drain_timeout": "60s"}) as server, contextlib.ExitStack() as held:
             silent = held.enter_context(wire.dial(server.address, SOURCE))
@@ -492,6 +502,8 @@ class ControlSocket(unittest.TestCase):
         with Server() as server:
             for mistake in ({"dry_run": "true"}, {"library": ["netrpc.so"]}, {"library": "netrpc.so\0.new"}):
                 self.assertIn("takes", server.ask("plugin.swap", name="netrpc", **mistake)["error"])
+            for without_plan in "plugin.rollback", "cluster.recover":
+                self.assertIn('takes no "dry_run"', server.ask(without_plan, name="netrpc", dry_run=True)["error"])
             self.assertIn("is empty", command("plugin", "swap", "netrpc", "", "--socket", server.socket, expected=2))
             self.assertEqual(server.status()["plugins"][0]["generation"], 1)
 
