@@ -22,17 +22,22 @@ constexpr std::size_t kLongString = 1 << 20;
 constexpr int kDeep = 30; ///< tables in tables
 
 /// What ABI.md forbids and an import shows; what to do instead.
-constexpr std::array<std::array<std::string_view, 2>, 12> kForbidden{{
+constexpr std::array<std::array<std::string_view, 2>, 17> kForbidden{{
     {"signal", "signals are the host's"},
     {"sigaction", "signals are the host's"},
     {"pthread_sigmask", "signals are the host's"},
     {"sigprocmask", "signals are the host's"},
     {"fork", "a child would have a copy of everything the host has open"},
     {"vfork", "a child would have a copy of everything the host has open"},
+    {"exit", "the process is everybody's"},
+    {"puts", "standard output is the host's: log through it"},
+    {"printf", "standard output is the host's: log through it"},
+    {"unsetenv", "other threads read the environment"},
     {"setenv", "other threads read the environment"},
     {"putenv", "other threads read the environment"},
     {"setlocale", "the locale is everybody's"},
     {"chdir", "the working directory is everybody's"},
+    {"fchdir", "the working directory is everybody's"},
     {"umask", "the file mode mask is everybody's"},
     {"pthread_key_create",
      "a destructor for a thread of the host would point into code that has gone"},

@@ -20,6 +20,7 @@ static_assert(std::endian::native == std::endian::little);
 
 constexpr std::string_view kNoteName{"switchyard\0", 11};
 constexpr std::uint32_t kNoteType = 1;
+constexpr std::uint64_t kReadingsMax = 16; // times the size of the file
 
 /// Thrown where something does not hold together; ends read_elf only.
 using Fault = ElfFault;
@@ -136,6 +137,12 @@ private:
     if (needed > bytes_.size()) throw Fault{ElfError::Truncated, {}, needed};
   }
 
+  /// Parts may overlap, so that a small file could have the same bytes read for hours.
+  void spend(std::uint64_t bytes, const char* what) {
+    spent_ += bytes;
+    if (spent_ > kReadingsMax * bytes_.size()) malformed(what);
+  }
+
   void read_notes() {
     for (const auto& segment : segments_) {
       if (segment.p_type != PT_NOTE) continue;
@@ -144,6 +151,7 @@ private:
         return (size + alignment - 1) / alignment * alignment;
       };
       Range rest{segment.p_offset, segment.p_filesz};
+      spend(rest.size, "note");
       while (rest.size >= sizeof(Elf64_Nhdr)) {
         const auto note = get<Elf64_Nhdr>(rest, 0);
         const auto name_at = sizeof(Elf64_Nhdr);
@@ -170,11 +178,12 @@ private:
     return std::nullopt;
   }
 
-  [[nodiscard]] std::string_view string_at(std::uint64_t offset) const {
+  [[nodiscard]] std::string_view string_at(std::uint64_t offset) {
     if (offset >= strings_.size()) malformed("string table");
     const auto rest = strings_.substr(offset);
     const auto end = rest.find('\0');
     if (end == std::string_view::npos) malformed("string table");
+    spend(end, "string table");
     return rest.substr(0, end);
   }
 
@@ -191,6 +200,8 @@ private:
       const auto value = entry.d_un.d_val;
       if (entry.d_tag == DT_NULL) break;
       switch (entry.d_tag) {
+      case DT_AUXILIARY: // the loader maps filters as well
+      case DT_FILTER:
       case DT_NEEDED: needed.push_back(value); break;
       case DT_STRTAB: strings = value; break;
       case DT_STRSZ: strings_size = value; break;
@@ -234,6 +245,7 @@ private:
   std::vector<Elf64_Phdr> segments_;
   std::vector<Elf64_Shdr> sections_;
   std::uint64_t symbols_ = 0;
+  std::uint64_t spent_ = 0;
   std::string_view strings_;
   ElfFile file_;
 };

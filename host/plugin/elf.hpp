@@ -34,7 +34,7 @@ struct ElfFile {
   std::vector<std::string_view> exported;  ///< dynamic symbols it defines for others
   std::vector<std::string_view> unique;    ///< those of them with STB_GNU_UNIQUE
   std::vector<std::string_view> imported;  ///< dynamic symbols it takes from others
-  std::vector<std::string_view> needed;    ///< DT_NEEDED
+  std::vector<std::string_view> needed;    ///< DT_NEEDED, DT_FILTER, DT_AUXILIARY
   bool no_delete = false;                  ///< DF_1_NODELETE
   bool static_tls = false;                 ///< DF_STATIC_TLS
 };

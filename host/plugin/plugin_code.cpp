@@ -1,13 +1,36 @@
 #include <host/plugin/descriptor.hpp>
 #include <host/plugin/plugin_code.hpp>
 
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
 namespace switchyard::host {
+namespace {
+
+/// A call of the dynamic loader, which has one lock for the process. Behind one that was given up
+/// every other would hang, too, and be blamed for it.
+OrRefusal<void>
+call_loader(const ControlCaller& call, const char* function, std::function<void()> body) {
+  static std::weak_ptr<const std::string> hung; // its plugin, until it returns
+  if (const auto culprit = hung.lock())
+    return refuse(RefusalCode::LoaderHeld, call.plugin, {*culprit});
+  const auto caller = std::make_shared<const std::string>(call.plugin);
+  auto done = call(function, [caller, body = std::move(body)](sy_error*) -> sy_status {
+    body();
+    return SY_OK;
+  });
+  if (!done && done.error().code == RefusalCode::CallHung) hung = caller;
+  return done;
+}
+
+} // namespace
 
 OrRefusal<PluginCode> PluginCode::load(const ControlCaller& call, const StagedPlugin& plugin) {
   const auto library = std::make_shared<OrRefusal<Library>>(Library{});
-  const auto loaded = call("dlopen()", [library, plugin](sy_error*) -> sy_status {
+  const auto loaded = call_loader(call, "dlopen()", [library, plugin] {
     *library = Library::open(plugin.name, plugin.path, plugin.staged, plugin.verified.platform);
-    return SY_OK;
   });
   if (!loaded) return loaded.error();
   if (!*library) return library->error();
@@ -28,10 +51,9 @@ std::optional<std::string> PluginCode::unload(const ControlCaller& call) {
   }
   const auto gone = std::make_shared<bool>(false);
   const auto unloading = std::make_shared<Library>(std::exchange(library_, {}));
-  const auto unloaded = call("dlclose()", [gone, unloading](sy_error*) -> sy_status {
-    *gone = unloading->unload();
-    return SY_OK;
-  });
+  const auto unloaded =
+      call_loader(call, "dlclose()", [gone, unloading] { *gone = unloading->unload(); });
+  if (!unloaded && unloaded.error().code != RefusalCode::CallHung) unloading->retain();
   if (!unloaded) return unloaded.error().text;
   if (*gone) return std::nullopt;
   unloading->retain();

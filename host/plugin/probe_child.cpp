@@ -58,7 +58,9 @@ OrRefusal<void> judge(const json::object& request) {
     return judged;
   }
   say({{"step", "in check_config()"}});
-  return check_config(plugin, text("config_place"), library->descriptor(), text("config"));
+  auto judged = check_config(plugin, text("config_place"), library->descriptor(), text("config"));
+  say({{"step", "while it was unloaded"}});
+  return judged;
 }
 
 } // namespace

@@ -164,6 +164,10 @@ constexpr std::array kSentences{
         CallHung,
         "{} did not return within {}: its thread is given up and its code stays in memory"},
     Sentence{
+        LoaderHeld,
+        "the loader is held by plugin {}, whose constructor or destructor does not return: restart "
+        "the server"},
+    Sentence{
         InterfaceMissing,
         "does not give the table of {}, which its manifest provides: return it "
         "from query()"},
@@ -312,6 +316,10 @@ constexpr std::array kSentences{
     Sentence{
         NothingToTakeBack,
         "has no version to go back to: none with other bytes is kept that served before it"},
+    Sentence{
+        KeptChanged,
+        "has no version to go back to: the copy of {} is not what it was; swap to {} by name, if "
+        "that is still there"},
     Sentence{
         NothingToCallOff,
         "has no canary: \"switchyard plugin why {}\" says how its last swap has ended"},

@@ -70,6 +70,7 @@ enum class RefusalCode : std::uint8_t {
   CallFailed,
   CallThrew,
   CallHung,
+  LoaderHeld,
   InterfaceMissing,
   SameInstance,
   LeaseHeld,
@@ -127,6 +128,7 @@ enum class RefusalCode : std::uint8_t {
   ReloadRenamed,
   NotReloaded,
   NothingToTakeBack,
+  KeptChanged,
   NothingToCallOff,
   Count
 };

@@ -172,11 +172,21 @@ bool lets_code_run(const std::string& directory) {
   return true;
 }
 
-/// Removes the copies of processes that have ended.
+/// As make_file() and StagedFile::name() call one.
+bool is_name_of_copy(std::string_view name) {
+  if (name.starts_with('.')) return name.find_first_not_of("0123456789-", 1) == name.npos;
+  if (!name.ends_with(".so")) return false;
+  name.remove_suffix(3);
+  const auto stem = name.substr(0, name.find_last_not_of("0123456789") + 1);
+  return stem.size() < name.size() && stem.ends_with("-g");
+}
+
+/// Removes the copies of processes that have ended, and nothing that an operator has put there.
 void remove_leftovers(const std::string& directory) {
   std::error_code ec;
   for (const auto& entry : fs::directory_iterator{directory, ec}) {
     if (!entry.is_regular_file(ec) || entry.is_symlink(ec)) continue;
+    if (!is_name_of_copy(entry.path().filename().native())) continue;
     const FileDescriptor file{::open(entry.path().c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW)};
     // Only who holds the lock removes a file: one that has its name now keeps it until then.
     if (file.open() && ::flock(file.get(), LOCK_EX | LOCK_NB) == 0 && has_name(file))
@@ -205,6 +215,13 @@ std::optional<Refusal> judge_staging(const std::string& path, uid_t owner) {
     return wrong(
         StagingForeign, "others than its owner can use it (mode " + octal(found.st_mode) + ")");
   }
+  // Whoever may rename it can put other bytes in the place of those that were judged.
+  if (::stat((path + "/..").c_str(), &found) != 0) return wrong(StagingUnusable, error_text(errno));
+  if (found.st_uid != 0 && found.st_uid != owner)
+    return wrong(StagingUnusable, "data_dir belongs to user " + std::to_string(found.st_uid));
+  if ((found.st_mode & (S_IWOTH | S_ISVTX)) == S_IWOTH)
+    return wrong(
+        StagingUnusable, "anybody may write to data_dir (mode " + octal(found.st_mode) + ")");
   if (!lets_code_run(path)) return refuse(StagingNoExec, "", {path});
   return std::nullopt;
 }
@@ -344,6 +361,13 @@ std::string refusal_of(const PluginSource& library, const PluginConfig& plugin) 
   if (!trusted) return trusted.error().text;
   const auto verified = verify_plugin(plugin.name, library.path, bytes, plugin.isolation);
   return verified ? "" : verified.error().text;
+}
+
+std::optional<std::string> sha256_if_trusted(const std::string& path, const PluginConfig& plugin) {
+  const PluginSource library{plugin.name, path, {}};
+  if (!open_library(library)) return std::nullopt;
+  if (!plugin.trusted_keys.empty() && !refusal_of(library, plugin).empty()) return std::nullopt;
+  return sha256_of(path);
 }
 
 OrRefusal<StagedFile> StagingDirectory::stage(const PluginSource& source) {

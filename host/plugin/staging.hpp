@@ -99,7 +99,13 @@ struct PluginSource {
 /// taken is judged by its copy.
 [[nodiscard]] std::optional<std::string> sha256_of(const std::string& path);
 
-/// Where copies are kept: ours alone (0700) and on a file system that lets code run.
+/// The same; nothing, too, when a start would not take it from there as `plugin`, for where it is
+/// or for its signature.
+[[nodiscard]] std::optional<std::string>
+sha256_if_trusted(const std::string& path, const PluginConfig& plugin);
+
+/// Where copies are kept: ours alone (0700), in a directory in which no stranger may rename it, and
+/// on a file system that lets code run.
 class StagingDirectory {
 public:
   /// `<data_dir>/plugins`. Makes it if need be and removes copies that no process uses any more.

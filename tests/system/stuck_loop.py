@@ -15,6 +15,22 @@ from swap import SWAPPED, Swap, setUpModule, tearDownModule, version  # noqa: F4
 STUCK = r"loop 0 did nothing for \d+ m?s: a call of plugin swapped does not return \(the end of a read\)"
 
 
+class StuckLoader(Swap):
+    def test_others_are_refused_with_the_name_of_who_holds_it(self):
+        plugins = {"netrpc": {"library": version("netrpc")}, "swapped": {"library": version("swapped_hang_in_destructor")}}
+        server = Server(plugins=plugins, swap={"window": "0s"}, limits={"control_timeout": "4s" if SANITIZED else "2s"})
+        self.addCleanup(server.scratch.cleanup)
+        self.addCleanup(server.kill)
+        with wire.dial(server.address) as connection:
+            wire.call(connection, b"", b"hang_in_destructor\n", bytes([SWAPPED]))
+        command("plugin", "swap", "swapped", version("swapped_good"), "--socket", server.socket)
+        server.wait_for_line(r"dlclose\(\) did not return")
+        said = command("plugin", "swap", "netrpc", "--socket", server.socket, expected=1)
+        self.assertIn("the loader is held by plugin swapped", said)
+        with wire.dial(server.address) as connection:
+            wire.ping(connection, opening=bytes([wire.RPC]))
+
+
 class StuckLoop(Swap):
     def settings(self, netrpc):
         return {

@@ -151,6 +151,43 @@ std::vector<Patch> patches_of(const std::string& file) {
   };
 }
 
+TEST(Elf, DoesNotReadTheSameNotesOverAndOver) {
+  auto bytes = read_file(fixture("one"));
+  bytes.resize(bytes.size() / 8 * 8 + 8);
+  const Elf64_Phdr note{
+      .p_type = PT_NOTE,
+      .p_flags = 0,
+      .p_offset = bytes.size(),
+      .p_vaddr = 0,
+      .p_paddr = 0,
+      .p_filesz = 1 << 20,
+      .p_memsz = 0,
+      .p_align = 4};
+  bytes.append(note.p_filesz, '\0');
+  Elf64_Ehdr header;
+  std::memcpy(&header, bytes.data(), sizeof header);
+  header.e_phoff = bytes.size();
+  header.e_phnum = 100;
+  std::memcpy(bytes.data(), &header, sizeof header);
+  for (int copy = 0; copy < header.e_phnum; ++copy)
+    bytes.append(reinterpret_cast<const char*>(&note), sizeof note);
+  EXPECT_EQ(read_elf(as_span(bytes)).error().what, "note");
+}
+
+TEST(Elf, TakesAFilterForALibraryThatIsNeeded) {
+  for (const Elf64_Sxword tag : {DT_FILTER, DT_AUXILIARY}) {
+    auto bytes = read_file(fixture("one"));
+    Elf64_Ehdr header;
+    std::memcpy(&header, bytes.data(), sizeof header);
+    Elf64_Phdr segment{};
+    for (auto at = header.e_phoff; segment.p_type != PT_DYNAMIC; at += sizeof segment)
+      std::memcpy(&segment, bytes.data() + at, sizeof segment);
+    const auto before = read_elf(as_span(bytes))->needed;
+    std::memcpy(bytes.data() + segment.p_offset, &tag, sizeof tag); // the first is a DT_NEEDED
+    EXPECT_EQ(read_elf(as_span(bytes))->needed, before);
+  }
+}
+
 TEST(Elf, NamesWhatDoesNotHoldTogether) {
   const auto whole = read_file(fixture("one"));
   ASSERT_LT(whole.size(), 0x400000U);

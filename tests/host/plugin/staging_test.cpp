@@ -75,6 +75,41 @@ TEST(Staging, LeavesTheCopiesOfOthersAlone) {
   EXPECT_TRUE(std::filesystem::exists(copy->path()));
 }
 
+TEST(Staging, RemovesNothingThatIsNoCopy) {
+  const Yard yard;
+  const std::filesystem::path directory = StagingDirectory::open(yard.data_dir())->path();
+  const std::pair<const char*, bool> stays[] = {
+      {"netrpc.so", true},
+      {"netrpc-g.so", true},
+      {"netrpc-2.so", true},
+      {"7.so", true},
+      {".profile", true},
+      {"notes.txt", true},
+      {".4711-0", false},
+      {"test.one-1.0.0-ba7816bf-g12.so", false}};
+  for (const auto& [name, _] : stays)
+    write_file(directory / name, "abc");
+  ASSERT_TRUE(StagingDirectory::open(yard.data_dir()));
+  for (const auto& [name, expected] : stays)
+    EXPECT_EQ(std::filesystem::exists(directory / name), expected) << name;
+}
+
+TEST(Staging, IsNowhereThatAStrangerCouldRenameIt) {
+  const Yard yard;
+  ASSERT_TRUE(StagingDirectory::open(yard.data_dir()));
+  const auto refusal = [&](mode_t mode) {
+    EXPECT_EQ(::chmod(yard.data_dir().c_str(), mode), 0);
+    const auto directory = StagingDirectory::open(yard.data_dir());
+    EXPECT_EQ(StagingDirectory::judge(yard.data_dir()).has_value(), directory.has_value());
+    return directory ? "" : directory.error().text;
+  };
+  EXPECT_THAT(refusal(0777), testing::HasSubstr("anybody may write to data_dir (mode 0777)"));
+  EXPECT_EQ(refusal(01777), "");
+  EXPECT_EQ(refusal(0775), "");
+  if (::chown(yard.data_dir().c_str(), 65534, 65534) != 0) GTEST_SKIP() << "only root gives away";
+  EXPECT_THAT(refusal(0755), testing::HasSubstr("data_dir belongs to user 65534"));
+}
+
 TEST(Staging, IsNotFooledByAFileThatChangesLater) {
   const Yard yard;
   auto directory = StagingDirectory::open(yard.data_dir());
