@@ -38,10 +38,10 @@ std::string in_place(const SwapRecord& record) {
 }
 
 /// Of the file that plugins.toml names, as it is now: an upgrade may have exchanged it since a
-/// generation was loaded from there. Empty when it cannot be read.
+/// generation was loaded from there. Empty when a start would not take it.
 std::string configured_sha256(const HostConfig& host, PluginConfig plugin) {
   plugin.swapped.clear();
-  return sha256_of(source_of(host, plugin)).value_or("");
+  return sha256_if_trusted(source_of(host, plugin), plugin).value_or("");
 }
 
 /// Why `record` is not to be used with what `plugin` says; empty: it is.
@@ -248,10 +248,15 @@ void SwapRecords::committed_again(const Instance& serving, std::string_view conf
   save();
 }
 
-std::string SwapRecords::before(std::string_view plugin) const {
+OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {
   const auto found = records_.find(plugin);
-  if (found == records_.end() || found->second.quarantined || !found->second.before) return {};
-  return found->second.before->copy;
+  if (found == records_.end() || found->second.quarantined || !found->second.before)
+    return refuse(RefusalCode::NothingToTakeBack, plugin, {});
+  const auto version = *found->second.before;
+  if (sha256_of(version.copy).value_or(version.sha256) == version.sha256) return version.copy;
+  found->second.before.reset(); // and the copy with it, which would be taken for a sound one
+  save();
+  return refuse(RefusalCode::KeptChanged, plugin, {version.version, version.source});
 }
 
 bool SwapRecords::rolled_back(std::string_view plugin) const {

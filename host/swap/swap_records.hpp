@@ -2,6 +2,7 @@
 
 #include <host/config/config.hpp>
 #include <host/crash/crash_box.hpp>
+#include <host/plugin/refusal.hpp>
 #include <host/swap/swap_record.hpp>
 
 #include <boost/json/object.hpp>
@@ -73,8 +74,9 @@ public:
   [[nodiscard]] std::string committed(
       const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back);
 
-  /// The copy of the version before the one that is in use; empty when none is known.
-  [[nodiscard]] std::string before(std::string_view plugin) const;
+  /// The copy of the version before the one that is in use. One that is not what it was is
+  /// forgotten.
+  [[nodiscard]] OrRefusal<std::string> before(std::string_view plugin);
 
   /// Whether the operator has left that one by a rollback.
   [[nodiscard]] bool rolled_back(std::string_view plugin) const;

@@ -231,7 +231,8 @@ void Swaps::Swap::happen(SwapEvent event, const Refusal& why) {
     return end(why);
   case SwapPhase::RolledBack: flip_back(); return end(why);
   case SwapPhase::Failed: return fail(event, why);
-  default: return begin();
+  // While nobody serves, nothing else of the main thread comes in between.
+  default: return exclusive_ && phase_ > SwapPhase::Activate ? step() : begin();
   }
 }
 
@@ -594,7 +595,7 @@ ControlReply Swaps::go_back(const Generations& plugin) {
   auto& s = *state_;
   const auto& name = plugin.name();
   const auto before = s.around.records.before(name);
-  if (before.empty()) return failure(refuse(NothingToTakeBack, name, {}).text);
+  if (!before) return failure(before.error().text);
   // Who has seen that one go wrong may not have seen it leave.
   if (const auto undone = s.undone.extract(&plugin);
       undone && undone.mapped().instead == plugin.serving().generation()) {
@@ -602,7 +603,7 @@ ControlReply Swaps::go_back(const Generations& plugin) {
     return failure(
         refuse(TakenBackAlready, name, {number, plugin.serving().manifest()->version}).text);
   }
-  auto reply = swap(name, before);
+  auto reply = swap(name, *before);
   // To where the operator has once come from is a swap as any other, and is watched.
   if (!reply.ended() && !s.around.records.rolled_back(name)) s.current.at(&plugin)->be_rollback();
   return reply;

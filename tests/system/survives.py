@@ -194,6 +194,32 @@ class Swapped(VersionCase):
         self.assertNotIn("(swapped)", self.ask("status"))
         process.stop()
 
+    def test_is_not_gone_back_to_when_it_is_not_what_it_was(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.swap(self.other)
+        self.another("third.so").replace(self.directory / f"data/kept/swapped-{before[:16]}.so")
+        self.assertIn(f"is not what it was; swap to {self.good}", self.ask("plugin", "rollback", "swapped", expected=1))
+        self.swap(self.good)
+        self.swap(self.other)
+        self.ask("plugin", "rollback", "swapped")
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
+    def test_stays_when_the_file_has_its_bytes_where_no_start_takes_them(self):
+        (self.directory / "elsewhere").mkdir()
+        other = self.other.rename(self.directory / "elsewhere/other.so")
+        process = self.start()
+        self.good.unlink()
+        self.good.symlink_to(other)
+        self.swap(other)
+        after = self.plugin()["sha256"]
+        self.assertIn("--keep", self.ask("reload", expected=1))
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], after)
+        process.stop()
+
     def test_is_not_lost_by_a_start_that_fails_nor_by_a_move(self):
         process = self.start()
         self.swap(self.other)
