@@ -21,6 +21,7 @@
 #include <chrono>
 #include <deque>
 #include <filesystem>
+#include <map>
 #include <utility>
 
 namespace switchyard::host {
@@ -81,8 +82,8 @@ struct Reloads::State {
 /// One of them, from its begin to its end.
 class Reloads::Reload : public std::enable_shared_from_this<Reload> {
 public:
-  Reload(State& reloads, Swapped swapped, bool dry_run)
-      : reloads_{reloads}, swapped_{swapped}, dry_run_{dry_run} {}
+  Reload(State& reloads, Swapped swapped, bool dry_run, ControlReply reply = {})
+      : reloads_{reloads}, swapped_{swapped}, dry_run_{dry_run}, reply_{std::move(reply)} {}
 
   [[nodiscard]] const ControlReply& reply() const noexcept { return reply_; }
 
@@ -121,6 +122,7 @@ private:
   }
 
   void step();
+  bool begin_anew_without_the_unasked(const Step& failed, const std::string& why);
   Fault read();
   Fault settle_swapped();
   Fault verify(const PluginConfig& wanted, bool changed);
@@ -169,6 +171,7 @@ private:
   std::vector<const Fresh*> changed_; ///< those that have changed hands, in this order
   std::vector<std::string> warnings_;
   std::vector<std::string> named_; ///< plugins of which the file names, now, what was swapped in
+  std::map<std::string, std::string> staying_; ///< plugins whose other bytes have failed, and why
   RouteTable routes_;
   bool over_ = false;
 };
@@ -178,13 +181,34 @@ void Reloads::Reload::step() {
   const auto step = std::move(steps_.front());
   steps_.pop_front();
   const auto begun = Clock::now();
-  if (const auto fault = step.run()) return abandon(*fault);
+  if (const auto fault = step.run()) {
+    if (!begin_anew_without_the_unasked(step, *fault)) abandon(*fault);
+    return;
+  }
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - begun);
   json::object line{{"phase", step.phase}, {"took_us", took.count()}};
   if (!step.plugin.empty()) line["plugin"] = step.plugin;
   reply_.say(std::move(line));
   if (steps_.empty()) return finish();
   post_step();
+}
+
+/// See why_it_stays(). A plan fails as a whole, so that each of them may be the cause. False when
+/// none can be.
+bool Reloads::Reload::begin_anew_without_the_unasked(const Step& failed, const std::string& why) {
+  auto staying = staying_;
+  for (const auto& fresh : fresh_) {
+    const bool suspect = failed.phase == "planned" || failed.plugin == fresh.name();
+    if (fresh.tried && suspect) staying.emplace(fresh.name(), why);
+  }
+  if (staying == staying_) return false;
+  over_ = true;
+  static_cast<void>(undo(why)); // nobody has let go
+  const auto next = std::make_shared<Reload>(reloads_, swapped_, dry_run_, reply_);
+  next->staying_ = std::move(staying);
+  reloads_.current = next;
+  next->begin();
+  return true;
 }
 
 /// The file, and what follows from it.
@@ -231,7 +255,7 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
     const auto wanted = std::ranges::find(next_.plugins, plugin.name, &PluginConfig::name);
     if (plugin.swapped.empty() || wanted == next_.plugins.end()) continue;
     const auto sha256 = plugins().find(plugin.name)->serving().sha256();
-    if (sha256_of(source_of(next_.host, *wanted)) == sha256) {
+    if (sha256_if_trusted(source_of(next_.host, *wanted), *wanted) == sha256) {
       wanted->swapped = plugin.swapped; // no generation is needed for that
       named_.push_back(plugin.name);
     } else if (swapped_ == Swapped::Keep) {
@@ -310,6 +334,8 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
 /// What nobody has asked for is not to keep a reload from what somebody has, as new certificates
 /// after the upgrade of a package. Empty: the new file can be taken.
 std::string Reloads::Reload::why_it_stays(const Generations& known, const PluginConfig& wanted) {
+  if (const auto failed = staying_.find(wanted.name); failed != staying_.end())
+    return failed->second;
   const auto* serving = known.serving().manifest();
   if (serving != nullptr && serving->exclusive) return "plugin swap takes it, or a restart";
   if (const auto refusal = reloads_.around.swaps.not_now(wanted.name)) return refusal->text;

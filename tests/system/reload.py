@@ -173,6 +173,17 @@ class Follows(Reload):
         self.assertEqual(self.plugins(server)["netrpc"]["generation"], 1)
         self.pings(server.address)
 
+    def test_nor_does_one_that_fails_later(self):
+        install(version("swapped_good"), "renewed.so")
+        server = self.start(plugins={"netrpc": {"library": version("netrpc")}, "swapped": {"library": directory / "renewed.so"}})
+        for seconds, (other, why) in enumerate((("swapped_unwell", r"health\(\) failed"), ("netrpc_next", "netrpc")), 6):
+            install(version(other), "renewed.so")
+            self.write(server, limits={"handshake_timeout": f"{seconds}s"})
+            said = command("reload", "--socket", server.socket)
+            self.assertRegex(said, "limits.handshake_timeout")
+            self.assertRegex(said, f"but plugin swapped stays, although its file is another now: .*{why}")
+            self.assertEqual(self.says(server.address), b"good\n")
+
     def test_another_route(self):
         server = self.start()
         moved = "\n[[plugin.netrpc.route]]\nprotocol = \"netrpc.single\"\ntag = 99\n"
