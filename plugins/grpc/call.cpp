@@ -135,6 +135,7 @@ Call::Call(
       method_{std::move(method)},
       reading_{&completed<&Call::has_read>, this},
       read_end_{&completed<&Call::has_read_all>, this},
+      reading_more_{&completed<&Call::has_read_more>, this},
       writing_{&completed<&Call::has_written>, this},
       sending_metadata_{&completed<&Call::nothing>, this},
       ending_{&completed<&Call::nothing>, this},
@@ -154,7 +155,7 @@ void Call::start(
   auto close = operation(GRPC_OP_RECV_CLOSE_ON_SERVER);
   close.data.recv_close_on_server.cancelled = &call->cancelled_;
   call->run({&close, 1}, call->closing_);
-  call->receives_stream() ? call->begin({}) : call->read();
+  call->receives_stream() ? call->begin({}) : call->read(call->reading_);
   call->let_go();
 }
 
@@ -166,11 +167,11 @@ void Call::run(std::span<const grpc_op> operations, Completion& completion) {
   BOOST_VERIFY(error == GRPC_CALL_OK);
 }
 
-void Call::read() {
+void Call::read(Completion& completion) {
   auto receive = operation(GRPC_OP_RECV_MESSAGE);
   receive.data.recv_message.recv_message = &request_;
   ++holds_;
-  run({&receive, 1}, reading_);
+  run({&receive, 1}, completion);
 }
 
 /// The last deletes the call: an operation has completed and its function has returned.
@@ -323,7 +324,7 @@ sy_status Call::receive(sy_grpc_received received, void* context) {
   if (const auto status = claim(kReceiving, kReceives); status != SY_OK) return status;
   received_ = received;
   received_context_ = context;
-  read();
+  read(reading_);
   release(kReceives);
   return SY_OK;
 }
@@ -342,12 +343,24 @@ void Call::has_read(bool) {
             std::to_string(limit));
   }
   if (is_compressed(*message) && !inflate_within(message, limit)) return;
-  if (!receives_stream()) return begin(Contents{message}.bytes());
+  if (!receives_stream()) {
+    if (sends_stream()) read(reading_more_);
+    return begin(Contents{message}.bytes());
+  }
   auto* const received = received_;
   auto* const context = received_context_;
   const auto over = (facts_.fetch_and(~kReceiving) & kOver) != 0;
   if (over) return received(context, SY_CANCELLED, {});
   received(context, SY_OK, Contents{message}.bytes());
+}
+
+/// gRPC would hold a second request, and all behind it, for as long as the answers go on; and with
+/// each of those the walker takes what has come for read.
+void Call::has_read_more(bool) {
+  if (const Message more{std::exchange(request_, nullptr)}) {
+    grpc_call_cancel_with_status(
+        incoming_.call(), GRPC_STATUS_UNIMPLEMENTED, "the method takes one request", nullptr);
+  }
 }
 
 std::size_t Call::receive_limit() const noexcept {

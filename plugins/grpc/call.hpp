@@ -99,6 +99,7 @@ private:
   // What gRPC says.
   void has_read(bool ok);
   void has_read_all(bool ok);
+  void has_read_more(bool ok);
   void has_written(bool ok);
   void has_closed(bool ok);
 
@@ -117,7 +118,7 @@ private:
   }
 
   void begin(sy_bytes message);
-  void read();
+  void read(Completion& completion);
   [[nodiscard]] std::size_t receive_limit() const noexcept;
   [[nodiscard]] bool inflate_within(Message& message, std::size_t limit);
   void end_connection() const noexcept;
@@ -153,6 +154,7 @@ private:
 
   Completion reading_;
   Completion read_end_;
+  Completion reading_more_;
   Completion writing_;
   Completion sending_metadata_;
   Completion ending_;

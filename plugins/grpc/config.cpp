@@ -9,7 +9,7 @@
 namespace switchyard::grpc {
 namespace {
 
-// What gRPC lets come behind a message that it has not given to the service.
+// About what gRPC lets come behind a message that it has not given to the service.
 constexpr std::uint32_t kWindowMax = 4U << 20;
 
 void read(settings::Table& table, std::string_view key, ServerConfig& into) {

@@ -321,6 +321,7 @@ void Connection::cut(http2::Error error) {
   }
   if (may_say()) say_goaway(walker_.last_stream(), code, why);
   if (!end_) finish(flood ? SY_CLOSE_LIMIT : SY_CLOSE_PROTOCOL_ERROR);
+  if (!end_) start_timer(end_timer_, &Connection::ran_out, kGoodbyeTime); // it may read nothing
 }
 
 /// Ends gRPC's part now, and the client's when it has what was written and has closed.

@@ -82,7 +82,8 @@ void Streams::receive(std::uint32_t stream, std::uint32_t bytes, std::uint32_t m
 void Streams::answer(std::uint32_t stream) noexcept {
   if (unanswered_ == 0) return;
   const auto place = find(stream);
-  if (place != entries_.end()) unanswered_ -= std::exchange(place->unanswered, 0);
+  if (place == entries_.end() || place->prefix != 0 || place->too_large) return;
+  unanswered_ -= std::exchange(place->unanswered, 0);
 }
 
 void Streams::change_window(std::uint32_t stream, std::int64_t bytes) noexcept {

@@ -39,7 +39,8 @@ public:
   /// The client has sent `bytes` of payload on `stream`, if it is open. Of one stream `most` count.
   void receive(std::uint32_t stream, std::uint32_t bytes, std::uint32_t most) noexcept;
 
-  /// The server has sent something on `stream`: it has what came before.
+  /// The server has sent something on `stream`: it has what came before, unless that ends within a
+  /// message, which nobody can have taken.
   void answer(std::uint32_t stream) noexcept;
 
   /// The client has granted `bytes` on `stream`, if it is open; below 0 the server has sent them.

@@ -262,6 +262,34 @@ class Held(Attack):
         self.assert_cut(goaway)
         self.account()
 
+    def watch_with(self, client, stream, behind):
+        """Has its first answer leave only when `behind` has followed the request."""
+        client.send(opened(stream, call_headers("/grpc.health.v1.Health/Watch")))
+        client.send_data(stream, message(b""))
+        for at in range(0, len(behind), 15_000):
+            client.send_data(stream, behind[at : at + 15_000])
+        client.send(frame(WINDOW_UPDATE, 0, stream, (1000).to_bytes(4, "big")))
+
+    def test_messages_without_an_end_behind_one_that_is_answered(self):
+        client = self.attacker(settings(id4=0))
+        client.settle()
+        with contextlib.suppress(Closed):
+            for stream in range(1, 2 * 1000, 2):
+                self.watch_with(client, stream, b"\0" + MIB.to_bytes(4, "big") + bytes(60_000))
+                while (got := client.read()).kind != DATA:
+                    if got.kind == PING and not got.flags & ACK:
+                        client.send(frame(PING, ACK, 0, got.payload))
+        self.assert_cut()
+        self.account()
+
+    def test_whole_messages_that_nobody_will_read(self):
+        client = self.attacker(settings(id4=0))
+        client.settle()
+        self.watch_with(client, 1, message(bytes(1000)) * 50)
+        while not ((got := client.read()).stream == 1 and (got.kind == RST_STREAM or got.flags & END_STREAM)):
+            pass
+        self.account()
+
     def test_a_message_of_a_gibibyte(self):
         """gRPC refuses it, but not before all of it has come."""
         client = self.attacker()

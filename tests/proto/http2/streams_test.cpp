@@ -56,6 +56,22 @@ TEST(Http2Streams, CountWhatIsUnanswered) {
   EXPECT_EQ(streams.unanswered(), 0u);
 }
 
+TEST(Http2Streams, TakeNoMessageForAnsweredThatIsNotWhole) {
+  constexpr std::array<std::uint8_t, 8> kMessage{0, 0, 0, 0, 3, 'a', 'b', 'c'};
+  const auto payload = std::as_bytes(std::span{kMessage});
+  for (std::size_t cut = 1; cut < payload.size(); ++cut) {
+    Streams streams;
+    streams.open(1);
+    streams.receive(1, 8, 100);
+    streams.read(1, payload.first(cut), 255);
+    streams.answer(1);
+    EXPECT_EQ(streams.unanswered(), 8u) << cut;
+    streams.read(1, payload.subspan(cut), 255);
+    streams.answer(1);
+    EXPECT_EQ(streams.unanswered(), 0u) << cut;
+  }
+}
+
 TEST(Http2Streams, CountAllOnceAMessageIsTooLarge) {
   constexpr std::array<std::uint8_t, 13> kMessages{0, 0, 0, 0, 3, 'a', 'b', 'c', 0, 0, 0, 1, 0};
   const auto payload = std::as_bytes(std::span{kMessages});
