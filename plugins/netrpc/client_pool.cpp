@@ -88,7 +88,7 @@ void ClientPool::dialled(
   } else {
     pool.forget(server);
     while (!waiting.empty())
-      waiting.front().finish(status);
+      waiting.front().finish(status == SY_CANCELLED ? SY_REFUSED : status); // by a drain: not sent
   }
   loop.call_ended();
 }

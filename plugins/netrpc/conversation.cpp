@@ -282,7 +282,7 @@ void Conversation::drop_served(std::size_t count) {
 /// What is stored is a part of a request: lets the peer send the rest, for a time. What is stored
 /// for another reason waits without the peer being able to add more than its window.
 void Conversation::wait_for_more() {
-  if (!may_begin()) return;
+  if (!may_begin()) return loop_.deadlines.disarm(incoming_->overdue); // it is not the peer's delay
   if (peer_ended_) return close_cut();
   auto& in = *incoming_;
   const auto stored = in.bytes.size() - in.begin;

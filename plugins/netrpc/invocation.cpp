@@ -38,7 +38,7 @@ void sy_netrpc_invocation::begun(void* self) {
   auto& invocation = *static_cast<sy_netrpc_invocation*>(self);
   auto& loop = invocation.pool_.loop();
   loop.call_kept();
-  if (loop.draining()) return invocation.finish(SY_CANCELLED);
+  if (loop.draining()) return invocation.finish(SY_REFUSED);
   ++loop.count.client_calls;
   loop.deadlines.arm(invocation.overdue_, invocation.due_);
   invocation.pool_.submit(invocation);

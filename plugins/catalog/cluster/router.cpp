@@ -164,7 +164,7 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
   }
   const bool no_leader = text.find(kNoLeader) != std::string_view::npos;
   if (status == SY_OK && text.empty()) return call.reply(view(reply));
-  const bool not_sent = status == SY_REFUSED; // nobody listens where the leader was
+  const bool not_sent = status == SY_REFUSED; // nobody listens there, or netrpc drains
   if (no_leader || not_sent || (status != SY_OK && forward->terms.read)) {
     // A blocking query may have been held in another election, minutes ago.
     const auto now = Call::Clock::now();

@@ -464,7 +464,7 @@ TEST_F(NetrpcClient, FinishesItsCallsBeforeItIsDrained) {
   settle();
   Asked late;
   call(late);
-  EXPECT_EQ(late.outcome().status, SY_CANCELLED);
+  EXPECT_EQ(late.outcome().status, SY_REFUSED) << "it was not sent";
   server.send(1, response(1, "Status.Ping"));
   EXPECT_EQ(asked.outcome().status, SY_OK);
   server.read_to_end();
@@ -507,6 +507,13 @@ TEST_F(NetrpcClient, CancelsACallOfAnotherGeneration) {
   next_host.on_loop(0, [] {}); // what was posted has returned
   plugin->destroy(next);
   settle(); // the answer is taken: `slow` is told of nothing any more
+}
+
+TEST_F(NetrpcClient, SaysOfACallWhoseDialWasCancelledThatItWasNotSent) {
+  Asked asked;
+  call(asked);
+  dials.failed(dials.take(), SY_CANCELLED);
+  EXPECT_EQ(asked.outcome().status, SY_REFUSED);
 }
 
 TEST_F(NetrpcClient, CancelsItsCallsWhenItIsAborted) {

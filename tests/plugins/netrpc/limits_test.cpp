@@ -92,6 +92,25 @@ TEST_F(NetrpcLimits, CountsNoTimeWhileAnEndpointIsAtWork) {
   EXPECT_THAT(host.closed(1), Each(SY_CLOSE_TIMED_OUT));
 }
 
+TEST_F(NetrpcConfigured, CountsNoTimeInWhichItHasHeldTheConnectionBack) {
+  bring_up(R"({"max_body_bytes": 2000})");
+  Endpoint slow;
+  offer("Slow.Get", slow);
+  YamuxPeer client{open(kMulti)};
+  const auto ping = request(1, "Status.Ping");
+  const auto late = client.open(ping.substr(0, 10));
+  static_cast<void>(client.open(request(2, "Slow.Get", filler(2000))));
+  const auto held = slow.take();
+  client.send(late, ping.substr(10, 10));
+  settle();
+  advance(9 * kSecond);
+  reply(held, "\xc3");
+  settle();
+  advance(9 * kSecond);
+  client.send(late, ping.substr(20));
+  EXPECT_EQ(client.receive(late, 40), response(1, "Status.Ping"));
+}
+
 TEST_F(NetrpcLimits, ResetsOnlyTheStreamThatDoesNotFinishItsRequest) {
   YamuxPeer client{open(kMulti)};
   const auto slow = client.open(request(1, "Status.Ping").substr(0, 20));
