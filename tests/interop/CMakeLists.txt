@@ -36,6 +36,9 @@ foreach(test raft raft_mixed raft_command raft_long_log raft_rude raft_swap) # b
   endif()
   set_tests_properties(interop:${test} PROPERTIES LABELS interop TIMEOUT 900 ENVIRONMENT "${environment}")
 endforeach()
+add_library(still_disk MODULE still_disk.c)
+set_target_properties(still_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+set_property(TEST interop:raft_rude APPEND PROPERTY ENVIRONMENT INTEROP_STILL_DISK=$<TARGET_FILE:still_disk>)
 # The driver of raft under the thread sanitizer.
 set_property(TEST interop:raft_command interop:raft_swap APPEND PROPERTY LABELS smoke)
 

@@ -1,16 +1,20 @@
 #!/usr/bin/env python3
-"""Peers that keep to Raft's forms and to no measure: they cost their own connection, and no loop."""
+"""Peers that keep to Raft's forms and to no measure: they cost their own connection, and no loop. Nor does a disk that stands still cost the cluster."""
 
 import contextlib
 import itertools
+import os
+import pathlib
+import re
 import socket
 import struct
 import tempfile
 import threading
 import time
 import unittest
+import unittest.mock
 
-from raft_nodes import LIMIT, Ours, until
+from raft_nodes import LIMIT, Cluster, Ours, until
 
 import wire  # the path is set by raft_nodes
 from server import command
@@ -117,6 +121,40 @@ class RudePeer(unittest.TestCase):
         self.assertGreater(node.server.descriptors(), before)
         node.ask("remove b")
         until(lambda: node.server.descriptors() <= before, "they are closed")
+
+
+class StillDisk(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-raft-")))
+        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
+            self.cluster = self.enterContext(Cluster(self.directory, [Ours] * 3, ours={"io_timeout": "2s"}))
+        self.cluster.settle()
+
+    def stand_still(self, node):
+        os.mkfifo(still := self.directory / node.name / "still")
+
+        def go_on():
+            with open(still, "r+b", buffering=0):
+                still.unlink()
+
+        self.addCleanup(go_on)
+
+    def test_a_leader_gives_way(self):
+        leader = self.cluster.leader()
+        self.stand_still(leader)
+        with socket.create_connection(leader.server.addresses["raft_kv"]) as writer:
+            writer.sendall(b"apply set a 1\n")
+            leader.server.wait_for_line("not well: .*a write to the disk has not ended")
+            self.assertEqual(self.cluster.leader(leader).apply("set b 2"), "ok")
+
+    def test_a_follower_is_not_counted_on(self):
+        leader = self.cluster.leader()
+        still, sound = self.cluster.alive(leader)
+        self.stand_still(still)
+        leader.apply("set a 1")
+        at = ("--socket", leader.server.socket)
+        until(lambda: re.search(f"{still.name} .*: it takes no entries", command("cluster", "peers", *at)), "it is missed")
+        self.assertIn(f"who is missing: {still.name}", command("cluster", "remove", sound.name, "--yes", *at, expected=1))
 
 
 if __name__ == "__main__":

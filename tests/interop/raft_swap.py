@@ -94,6 +94,16 @@ class Swap(unittest.TestCase):
                 self.assertLess(middle(pauses), HEARTBEAT / 3)
             self.check(cluster, load)
 
+    def test_a_leader_that_is_swapped_votes_for_the_next(self):
+        """Of two each is needed. A vote that is lost shows as a term in which nobody is elected."""
+        with self.cluster(2) as cluster:
+            first = int(cluster.leader().state()["term"])
+            for _ in range(10):
+                cluster.settle()
+                self.swap(cluster.leader(), "raft", PLUGINS / "raft.so")
+            if not SANITIZED:  # a busy machine may lose one or two for their time
+                self.assertLessEqual(int(cluster.leader().state()["term"]), first + 10 + 2)
+
     def test_nobody_takes_the_leadership_over(self):
         """The others stand still: the old one waits a bounded time, and the new one asks for their votes."""
         with self.cluster() as cluster:

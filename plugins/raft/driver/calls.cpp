@@ -39,6 +39,11 @@ Call* Calls::find_restore() noexcept {
   return nullptr;
 }
 
+void Calls::await(CallId id, std::uint64_t index) {
+  if (const auto at = calls_.find(id); at != calls_.end())
+    at->second.awaiting = awaiting_.emplace_hint(awaiting_.end(), index, id);
+}
+
 void Calls::finish(
     CallId id,
     sy_status status,
@@ -51,16 +56,14 @@ void Calls::finish(
   into.push_back({held.call.done, held.call.context, status, index, {}, std::move(error)});
   bytes_ -= held.bytes;
   deadlines_.erase(held.deadline);
+  if (held.awaiting) awaiting_.erase(*held.awaiting);
   calls_.erase(at);
 }
 
 void Calls::applied(std::uint64_t index, std::string result, std::vector<Finished>& into) {
   while (awaits(index)) {
     const auto [at, id] = *awaiting_.begin();
-    awaiting_.erase(awaiting_.begin());
-    const auto* call = find(id);
-    if (call == nullptr) continue;
-    const bool proposed = std::holds_alternative<Call::Propose>(call->what);
+    const bool proposed = std::holds_alternative<Call::Propose>(find(id)->what);
     finish(id, SY_OK, at, {}, into);
     if (proposed && at == index) into.back().result = std::move(result);
   }
@@ -69,22 +72,17 @@ void Calls::applied(std::uint64_t index, std::string result, std::vector<Finishe
 void Calls::answered(std::uint64_t index, std::string result, std::vector<Finished>& into) {
   const auto [first, last] = awaiting_.equal_range(index);
   const auto proposed = std::find_if(first, last, [this](const auto& awaiting) {
-    const auto* call = find(awaiting.second);
-    return call != nullptr && std::holds_alternative<Call::Propose>(call->what);
+    return std::holds_alternative<Call::Propose>(find(awaiting.second)->what);
   });
   if (proposed == last) return;
   finish(proposed->second, SY_OK, index, {}, into);
   into.back().result = std::move(result);
-  awaiting_.erase(proposed);
 }
 
 void Calls::passed(std::uint64_t index, std::vector<Finished>& into) {
   while (awaits(index)) {
     const auto [at, id] = *awaiting_.begin();
-    awaiting_.erase(awaiting_.begin());
-    const auto* call = find(id);
-    if (call == nullptr) continue;
-    if (std::holds_alternative<Call::Propose>(call->what)) {
+    if (std::holds_alternative<Call::Propose>(find(id)->what)) {
       finish(
           id, SY_RAFT_UNKNOWN, 0, "it has happened, but not here: its result is not known", into);
     } else {
@@ -108,7 +106,6 @@ void Calls::expire(Time now, std::vector<Finished>& into) {
 void Calls::finish_all(sy_status status, std::string_view error, std::vector<Finished>& into) {
   while (!calls_.empty())
     finish(calls_.begin()->first, status, 0, std::string{error}, into);
-  awaiting_.clear();
 }
 
 } // namespace switchyard::raft

@@ -72,7 +72,7 @@ public:
   [[nodiscard]] Call* find_restore() noexcept;
 
   /// It ends once `index` is applied.
-  void await(CallId id, std::uint64_t index) { awaiting_.emplace_hint(awaiting_.end(), index, id); }
+  void await(CallId id, std::uint64_t index);
 
   /// Ends one that has not ended; `into` gets how.
   void finish(
@@ -111,6 +111,7 @@ private:
     Call call;
     std::multimap<Time, CallId>::iterator deadline;
     std::size_t bytes;
+    std::optional<std::multimap<std::uint64_t, CallId>::iterator> awaiting{};
   };
 
   const std::size_t most_;

@@ -366,6 +366,7 @@ void Node::bootstrap(const raftwire::Configuration& founders) {
   {
     const std::lock_guard lock{mutex_};
     if (!core_) throw Failure{SY_AGAIN, "the plugin is not active"};
+    if (core_->halted()) throw Failure{SY_INTERNAL, disk_error_};
     if (!is_blank()) {
       throw Failure{
           SY_EXISTS,
@@ -403,6 +404,7 @@ void Node::recover() {
   {
     const std::lock_guard lock{mutex_};
     if (!core_) throw Failure{SY_AGAIN, "the plugin is not active"};
+    if (core_->halted()) throw Failure{SY_INTERNAL, disk_error_}; // it hears no leader
     if (core_->role() == Role::Leader) {
       throw Failure{SY_INVALID, "this server leads its cluster: there is nothing to recover"};
     }
@@ -453,6 +455,7 @@ void Node::health() {
   check_directory();
   const std::lock_guard lock{mutex_};
   if (!disk_error_.empty()) throw Failure{SY_INTERNAL, disk_error_};
+  if (disk_stands_still()) throw Failure{SY_TIMED_OUT, kDiskStandsStill};
   if (!machine_error_.empty()) throw Failure{SY_INTERNAL, machine_error_};
   if (!snapshot_error_.empty()) throw Failure{SY_INTERNAL, snapshot_error_};
 }

@@ -26,6 +26,7 @@ struct NodeSettings {
   std::string data_dir;
   std::uint64_t snapshot_threshold = 16384; ///< entries after which a snapshot is taken
   std::uint64_t entry_bytes_max = 64U << 20;
+  std::chrono::nanoseconds write_limit = std::chrono::seconds{10}; ///< then the disk stands still
 };
 
 /// Who has sent a request: a connection.
@@ -62,11 +63,11 @@ struct Outcoming {
 
 /// One server of a cluster: the core, its log, and the threads that carry out what it says.
 ///
-/// The core and the log are behind one lock, which is never held while anything waits: whoever has
-/// an event takes it, lets the core decide, notes what is to be done, and does it once the lock is
-/// free. Two threads share two jobs, each done by one at a time: to write all that has come
-/// together during the last write, and to call the state machine. So who has written a command
-/// applies it without waking anybody, and neither job ever waits for the other.
+/// The core and the log are behind one lock, which is never held while anything waits, once they
+/// are open: whoever has an event takes it, lets the core decide, notes what is to be done, and
+/// does it once the lock is free. Two threads share two jobs, each done by one at a time: to write
+/// all that has come together during the last write, and to call the state machine. So who has
+/// written a command applies it without waking anybody, and neither job ever waits for the other.
 class Node {
 public:
   /// Where requests go out. [home]
@@ -105,7 +106,8 @@ public:
   /// third of an election time-out allows, and half a second. Throws Failure.
   void step_aside();
 
-  /// Lets nothing change any more, and returns once all is durable. Throws Failure.
+  /// Lets nothing change any more, and returns once all is durable and the answers that have waited
+  /// for that are posted to their loops. Throws Failure.
   [[nodiscard]] HandOver quiet();
 
   /// Takes no event any more: when step_aside() or quiet() has failed, before go_on().
@@ -290,6 +292,9 @@ private:
   void campaign();
 
   // node_disk.cpp
+  static constexpr const char* kDiskStandsStill =
+      "a write to the disk has not ended for io_timeout";
+  [[nodiscard]] bool disk_stands_still() const;
   [[nodiscard]] bool write_due() const;
   void write_batch(std::unique_lock<std::mutex>& lock);
   void open_directory();
@@ -359,6 +364,7 @@ private:
   RequestId installing_ = 0;      ///< its InstallSnapshot is among what is to be written
   std::string outdated_snapshot_; ///< to be removed once the one to install is written
   bool writing_ = false;
+  std::chrono::steady_clock::time_point writing_since_;
   std::string disk_error_;
 
   // The state machine.

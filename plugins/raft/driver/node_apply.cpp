@@ -170,7 +170,7 @@ void Node::give_way() {
   if (machine_) machine_seen_ = time;
   const auto machine_left =
       machine_seen_ && time > *machine_seen_ + kElectionsToReturn * settings_.core.election_timeout;
-  const auto applies_nothing = !machine_error_.empty() || machine_left;
+  const auto applies_nothing = !machine_error_.empty() || machine_left || disk_stands_still();
   if (!applies_nothing || leader_.role != Role::Leader || time < gives_way_after_) return;
   gives_way_after_ = time + kElections * settings_.core.election_timeout;
   files_.post([this] { leave([] {}); });

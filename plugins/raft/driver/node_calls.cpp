@@ -44,8 +44,11 @@ void Node::start_call(CallId id, Time time, Effects& effects) {
   };
   const bool applied = std::holds_alternative<Call::Propose>(call->what) ||
                        std::holds_alternative<Call::Barrier>(call->what);
-  if (applied && !machine_error_.empty() && leader_.role == Role::Leader)
-    return ends(SY_RAFT_NOT_NOW, "the leader applies nothing any more: " + machine_error_);
+  if (applied && leader_.role == Role::Leader) {
+    if (!machine_error_.empty())
+      return ends(SY_RAFT_NOT_NOW, "the leader applies nothing any more: " + machine_error_);
+    if (disk_stands_still()) return ends(SY_RAFT_NOT_NOW, kDiskStandsStill); // it would pile up
+  }
   if (const auto* propose = std::get_if<Call::Propose>(&call->what)) {
     metrics_.proposals.add();
     // The core's actions point into the command, which stays until the call has ended: after them.
@@ -60,6 +63,8 @@ void Node::start_call(CallId id, Time time, Effects& effects) {
     core_->transfer(id, transfer->server, time);
   } else if (const auto* restore = std::get_if<Call::Restore>(&call->what)) {
     start_restore(id, *restore, time, effects);
+  } else if (core_->halted()) {
+    ends(SY_INTERNAL, disk_error_);
   } else if (!machine_) {
     ends(SY_AGAIN, "no state machine is registered whose state could be taken");
   } else if (!machine_error_.empty()) {

@@ -113,6 +113,10 @@ void Node::open_core(std::uint64_t commit_index) {
   applied_ = meta.index;
 }
 
+bool Node::disk_stands_still() const {
+  return writing_ && std::chrono::steady_clock::now() - writing_since_ > settings_.write_limit;
+}
+
 bool Node::write_due() const {
   return !writing_ && !core_->halted() && (begun_ != wanted_ || log_->has_batch());
 }
@@ -127,6 +131,7 @@ void Node::write_batch(std::unique_lock<std::mutex>& lock) {
   const auto outdated = std::exchange(outdated_snapshot_, {});
   auto batch = log_->take_batch();
   writing_ = true;
+  writing_since_ = std::chrono::steady_clock::now();
   const bool both = machine_due();
   lock.unlock();
   if (both) work_.notify_one();

@@ -55,6 +55,11 @@ HandOver Node::quiet() {
   });
   if (core_->halted()) throw Failure{SY_INTERNAL, disk_error_};
   if (!written) throw Failure{SY_TIMED_OUT, "the disk is slow: what is to be written still waits"};
+  // Among them this server's vote for who is to lead in its place, before connections are closed.
+  for (std::uint32_t loop = 0; loop < deliveries_.size(); ++loop) {
+    if (!deliveries_[loop].empty())
+      static_cast<void>(loops_.post(loop, [this, loop] { flush(loop); }));
+  }
   led_ = core_->role() == Role::Leader;
   return {
       settings_.core.id,

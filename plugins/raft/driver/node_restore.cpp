@@ -21,7 +21,7 @@ void Node::start_restore(CallId id, const Call::Restore& restore, Time time, Eff
     return calls_.finish(
         id, SY_AGAIN, 0, "no state machine is registered that could take it", effects.finished);
   }
-  if (restore.above > std::uint64_t{INT64_MAX}) { // the log would count on, and begin again at 0
+  if (restore.above >= std::uint64_t{1} << 62) { // the log counts on, and no peer reads 2^63
     const auto why = "its index " + std::to_string(restore.above) + " is too large for a log";
     return calls_.finish(id, SY_INVALID, 0, why, effects.finished);
   }

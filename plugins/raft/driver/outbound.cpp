@@ -53,7 +53,10 @@ Time Outbound::next_deadline() const noexcept {
 }
 
 void Outbound::advance(Time now) {
-  if (next_deadline() <= now) fail(requests_.empty() ? SY_CLOSE_FINISHED : SY_CLOSE_TIMED_OUT);
+  if (next_deadline() > now) return;
+  if (requests_.empty()) return fail(SY_CLOSE_FINISHED);
+  fail(
+      SY_CLOSE_TIMED_OUT, "it takes no entries in time"); // heartbeats it may answer without a disk
 }
 
 void Outbound::fail(sy_close_reason reason, std::string_view why) {

@@ -143,11 +143,11 @@ TEST_F(RaftNode, GoesOnWithItsOwnWhenAStateIsNone) {
   EXPECT_EQ(apply("b"), "2");
 }
 
-TEST_F(RaftNode, TakesNoStateWithAnIndexBehindWhichTheLogWouldWrap) {
+TEST_F(RaftNode, TakesNoStateWithAnIndexBehindWhichTheLogHasNoRoom) {
   lead_with_one();
-  const auto refused = begin_call(Call::Restore{file_of("another book"), UINT64_MAX}).get();
+  const auto refused = begin_call(Call::Restore{file_of("another book"), INT64_MAX}).get();
   ASSERT_EQ(refused.status, SY_INVALID);
-  EXPECT_EQ(refused.error, "its index 18446744073709551615 is too large for a log");
+  EXPECT_EQ(refused.error, "its index 9223372036854775807 is too large for a log");
   EXPECT_EQ(apply("b"), "2");
 }
 

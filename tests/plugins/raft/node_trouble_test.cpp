@@ -329,6 +329,8 @@ TEST_F(RaftTrouble, AcknowledgesNothingOnceItsDiskHasFailed) {
   const auto next = begin_call(Call::Propose{"c", {}}).get(); // though there is room again
   EXPECT_EQ(next.status, SY_INTERNAL);
   EXPECT_THAT(next.error, testing::HasSubstr("until it is started again"));
+  EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_INTERNAL);
+  EXPECT_THROW(node->recover(), Failure) << "the others may well have a leader";
   EXPECT_THAT(one.written(), testing::ElementsAre("a"));
 
   restart();

@@ -16,7 +16,7 @@ typedef struct sy_raft_restore {
   /* Gives the state machine of every server another state, as a snapshot: what `file`, a descriptor
    * that is duplicated, holds from its beginning to its end. It stands for an index above `above`
    * and above all of the log. Ends as a propose of sy_raft_consensus, with an index behind it, once
-   * a majority has it. SY_INVALID: the state machine here refuses it, or `above` is 2^63 or more;
+   * a majority has it. SY_INVALID: the state machine here refuses it, or `above` is 2^62 or more;
    * SY_AGAIN: there is none. Commands are refused meanwhile, with SY_RAFT_TRANSFERRING; those that
    * are not committed then end with SY_RAFT_UNKNOWN. [any thread] */
   sy_status (*restore)(
