@@ -79,10 +79,11 @@ private:
     return {};
   }
 
-  /// False once the chain has been too much work, or has another problem.
+  /// False once the chains have been too much work, or this one has another problem.
   bool may_visit(const Target& target) {
-    work_ += kTargetWork + target.id().size();
-    if (work_ > kWorkMax) refuse("discovery chain " + bexpr::quote(service_) + " is too long");
+    entries_.work += kTargetWork + target.id().size();
+    if (entries_.work > kWorkMax)
+      refuse("discovery chain " + bexpr::quote(service_) + " is too long");
     return chain_.problem.empty();
   }
 
@@ -208,6 +209,7 @@ private:
   void note_protocol(const std::string& service) {
     const auto* defaults = entries_.defaults(service);
     auto protocol = small_letters(defaults != nullptr ? defaults->protocol : entries_.protocol);
+    entries_.work += protocol.size();
     if (protocol.empty()) protocol = "tcp";
     if (chain_.protocol.empty()) chain_.protocol = protocol;
     if (protocol == chain_.protocol) return;
@@ -242,7 +244,6 @@ private:
   const ChainEntries& entries_;
   std::string service_;
   Chain chain_;
-  std::size_t work_ = 0;
   std::map<Node, std::vector<Node>, std::less<>> nodes_;
   std::vector<Node> way_;
   std::set<Node, std::less<>> done_;

@@ -4,6 +4,7 @@
 #include <proto/consul/config_defaults.hpp>
 #include <proto/consul/gateway_entries.hpp>
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <set>
@@ -20,6 +21,10 @@ struct ChainEntries {
   std::function<const ServiceResolver*(std::string_view service)> resolver;
   std::function<const ServiceDefaults*(std::string_view service)> defaults;
   std::string protocol; ///< of all services that have no defaults; empty: nothing says one
+
+  /// Of all chains that have been followed through these: they share one bound, for a change that
+  /// every server has to apply may touch any number of them.
+  mutable std::size_t work = 0;
 };
 
 /// What the chain of a service comes to.

@@ -251,7 +251,7 @@ std::string text_of(double value) {
       std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::scientific);
   std::string shortest{text.data(), scientific.ptr};
   const auto exponent = std::stoi(shortest.substr(shortest.find('e') + 1));
-  if (exponent < -4 || exponent >= 21) return shortest;
+  if (exponent < -4 || exponent >= 6) return shortest;
   const auto fixed =
       std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::fixed);
   return {text.data(), fixed.ptr};

@@ -10,6 +10,7 @@ namespace {
 // A template is tried by every server when it is applied, and again at each start: a few bytes of
 // it must not stand for gigabytes. RE2 takes the square of its groups, and each may be the name.
 constexpr int kGroupsMax = 100;
+constexpr int kProgramMax = 5000; // instructions of RE2, of which each may run for each byte
 constexpr std::size_t kNameMax = 4096;
 
 /// Calls `visit(path, text)` for each text of a query's Service in the order of Go's declaration,
@@ -107,6 +108,7 @@ QueryTemplate::compile(const PreparedQuery& query) {
     if (!regexp->ok()) return NoTemplate{go_words(*regexp)};
     if (regexp->NumberOfCapturingGroups() > kGroupsMax)
       return NoTemplate{"Bad Regexp: more than " + std::to_string(kGroupsMax) + " groups"};
+    if (regexp->ProgramSize() > kProgramMax) return NoTemplate{"Bad Regexp: it is too large"};
     compiled.regexp_ = std::move(regexp);
   }
   const auto trial = compiled.render(query.name, "");

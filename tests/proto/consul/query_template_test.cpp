@@ -131,6 +131,9 @@ TEST(ConsulQueryTemplate, MakesNothingHugeOfLittle) {
   EXPECT_EQ(
       problem([&](auto& query) { query.template_options.regexp = times(101, "(n?)"); }),
       "Bad Regexp: more than 100 groups");
+  EXPECT_EQ(
+      problem([&](auto& query) { query.template_options.regexp = times(60, "(?:n?){1000}"); }),
+      "Bad Regexp: it is too large");
   EXPECT_NE(problem([](auto& query) { query.name += 'n'; }), "");
 }
 
