@@ -56,6 +56,17 @@ class Agents(unittest.TestCase):
         self.assertEqual((found["Node"]["ID"].decode(), found["Services"]), (SECOND, {}))
         self.assertEqual(self.health(), {b"serfHealth": b"passing"})
 
+    def test_but_not_by_a_registration_that_is_refused(self):
+        self.register(FIRST, Service={"ID": "web1", "Service": "web", "Port": 80})
+        check = {"CheckID": "c", "Name": "c", "ServiceID": "web1"}
+        error, _ = self.speaker.call("Catalog.Register", pack(HERE | {"ID": SECOND, "Node": "n1", "Address": "10.0.0.1", "Check": check}))
+        self.assertIn("Missing service registration", error)
+        self.assertIn("web1", self.ask("Catalog.NodeServices", OPTIONS | {"Node": "n1"})["NodeServices"]["Services"])
+
+    def test_no_coordinate_waits_with_a_name_of_any_length(self):
+        where = {"Adjustment": 0.0, "Error": 1.5, "Height": 1e-5, "Vec": [0.0] * 8}
+        self.assertIn("too long", self.speaker.call("Coordinate.Update", pack(HERE | {"Node": "n" * 5000, "Coord": where}))[0])
+
     def test_who_was_lost_is_found_by_its_calls(self):
         """As after a restored archive, or a Consul that has led before."""
         lost = {"CheckID": "serfHealth", "Name": "Serf Health Status", "Status": "critical", "Output": "Agent not live or unreachable"}

@@ -89,6 +89,10 @@ class Archives(Clustered):
             until(lambda member=member: ask(member.at, AllowStale=True)[0]["Index"] == ask(member.at)[0]["Index"], "all that was written")
             self.check(*ask(member.at, AllowStale=True), members)
 
+    def test_a_server_that_has_never_had_a_state_gives_none(self):
+        (member,) = self.cluster(3, started=1)
+        self.assertEqual(ask(member.at, AllowStale=True)[0]["Error"], b"No cluster leader")
+
     def test_a_consul_reads_it(self):
         if not consul.BINARY:
             self.skipTest("CONSUL_BINARY names no Consul")

@@ -126,6 +126,14 @@ class Services(unittest.TestCase):
         self.assertEqual(sorted(record.data for record in reply.answers), [(1, 1, 80, f"n{at}.node.dc1.consul.") for at in range(5)])
         self.assertEqual(sorted(record.data for record in reply.additional), [f"10.0.0.{at}" for at in range(5)])
 
+    def test_a_server_that_has_never_had_a_leader_denies_no_name(self):
+        founders = [{"node": f"s{port}", "address": f"127.0.0.1:{port}"} for port in free_ports("127.0.0.1", 3)]
+        scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-grpc-")))
+        plugins = stage.Ours.plugins(founders[0], founders, scratch) | {"grpc": {"library": "grpc.so"}}
+        alone = self.enterContext(Server(listeners=[{"name": "server", "address": "127.0.0.1:0", "protocol": "grpc.external"}], plugins=plugins))
+        self.external = self.enterContext(grpc.insecure_channel(text(alone.address)))
+        self.assertEqual(self.ask("web.service.consul", dns_query.A).code, 2)
+
     def test_a_subscriber_follows_a_service(self):
         self.register()
         events = Events(self.internal, Key="Web")

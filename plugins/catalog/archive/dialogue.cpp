@@ -165,7 +165,8 @@ void Dialogue::save(const consul::SnapshotRequest& request) {
   if (!request.allow_stale && client_.wait(connections_.verify()) != SY_OK)
     return refuse(kNoLeader);
   const auto machine = server_.machine();
-  if (!machine) return refuse(kNoLeader);
+  // An archive of nothing would be taken for a backup, and restored.
+  if (!machine || machine->applied() == 0) return refuse(kNoLeader);
   StateFile file{server_.config().data_dir};
   std::uint64_t index = 0;
   {

@@ -9,6 +9,7 @@
 #include <plugins/catalog/state/fold.hpp>
 #include <plugins/catalog/state/indexes.hpp>
 #include <plugins/catalog/state/nodes.hpp>
+#include <plugins/catalog/state/registration.hpp>
 #include <plugins/catalog/state/services.hpp>
 #include <proto/consul/catalog.hpp>
 #include <proto/consul/query.hpp>
@@ -63,6 +64,10 @@ void register_node(
     if (!machine) return server.held_calls().take(call);
     const auto state = machine->snapshot();
     if (replaces_node(*state, request)) {
+      machine->rehearse([&](Changes& dropped, std::uint64_t index, const auto& delayed) {
+        deregister_node(dropped, index, request.node, delayed);
+        register_all(dropped, index, request, delayed); // what is refused takes nothing away
+      });
       server.host().log(
           SY_LOG_WARN,
           "a node has come back with another id, and what was registered there goes node=" +

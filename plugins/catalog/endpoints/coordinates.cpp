@@ -19,6 +19,9 @@ void update(
     Router::Here) {
   const auto refused = consul::refuse_coordinate(request.coord);
   if (!refused.empty()) throw Refusal{std::string{refused}};
+  constexpr std::size_t kNamesMax = 4096; // those of a period wait here, and go in one command
+  if (request.node.size() + request.segment.size() > kNamesMax)
+    throw Refusal{"the names of node and segment are too long"};
   server.coordinate_updates().add({request.node, request.segment, request.coord});
   server.found_alive(request.node);
   reply_empty(*call);

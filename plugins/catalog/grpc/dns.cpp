@@ -17,10 +17,11 @@ constexpr std::size_t kUdpBytesMax = 512;
 constexpr std::size_t kTcpBytesMax = 65'535;
 constexpr std::size_t kUdpAnswersMax = 3;
 
-std::string answer(const Server& server, const dns::Query& query, Protocol protocol) {
+std::string answer(Server& server, const dns::Query& query, Protocol protocol) {
   dns::Reply reply;
   reply.code = dns::Code::ServerFailure;
-  if (const auto machine = server.machine()) {
+  // One that has never had a leader is not to say, with authority, that there is no such name.
+  if (const auto machine = server.machine(); machine && server.leadership().ever()) {
     reply = look_up_name(*machine->snapshot(), server.config().datacenter, query);
   }
   if (protocol == PROTOCOL_TCP) return encode_reply(query, reply, kTcpBytesMax);

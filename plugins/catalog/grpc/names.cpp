@@ -54,6 +54,16 @@ std::string label_of(const Address& address) {
   return label;
 }
 
+/// A node may be called what no name can be. Source: RFC 1035 §2.3.4.
+bool is_name(const dns::Name& name) {
+  std::size_t size = 1;
+  for (const auto& label : name) {
+    if (label.empty() || label.size() > 63) return false;
+    size += 1 + label.size();
+  }
+  return size <= 255;
+}
+
 std::optional<Address> address_of(const std::string& label) {
   std::string bytes;
   try {
@@ -192,8 +202,7 @@ private:
     if (!service.address.empty() && service.address != instance.node->address)
       target = {label_of(*address), "addr"};
     target.insert(target.end(), {datacenter_, std::string{kDomain}});
-    if (std::ranges::any_of(target, [](const auto& l) { return l.empty() || l.size() > 63; }))
-      return;
+    if (!is_name(target)) return;
     if (!told_.emplace(target, service.port).second) return;
     reply_.answers.push_back(
         {query_.name,

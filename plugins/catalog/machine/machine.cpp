@@ -119,10 +119,16 @@ std::vector<std::string> Machine::apply(std::span<const sy_raft_entry> entries) 
 }
 
 void Machine::check(std::span<const std::byte> command) const {
+  rehearse([command](Changes& dropped, std::uint64_t index, const sessions::Delayed& delayed) {
+    static_cast<void>(catalog::apply(dropped, index, command, delayed));
+  });
+}
+
+void Machine::rehearse(
+    const std::function<void(Changes&, std::uint64_t, const sessions::Delayed&)>& change) const {
   const auto store = this->store();
   auto dropped = store->trial();
-  const auto delayed = [](const std::string&, std::chrono::nanoseconds) {};
-  static_cast<void>(catalog::apply(dropped, store->applied() + 1, command, delayed));
+  change(dropped, store->applied() + 1, [](const std::string&, std::chrono::nanoseconds) {});
 }
 
 std::function<void(Machine::Sink)> Machine::capture() {

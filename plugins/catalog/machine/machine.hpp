@@ -4,6 +4,7 @@
 
 #include <plugins/catalog/machine/lock_delays.hpp>
 #include <plugins/catalog/query/watches.hpp>
+#include <plugins/catalog/state/sessions.hpp>
 #include <plugins/catalog/store/store.hpp>
 
 #include <atomic>
@@ -53,6 +54,10 @@ public:
   /// Throws Failure when `command` is one that could not be applied now, at which every server of
   /// the cluster would halt. Changes nothing. Any thread.
   void check(std::span<const std::byte> command) const;
+
+  /// Lets `change` be made, at the next index, to a state that is dropped. Any thread.
+  void rehearse(const std::function<void(Changes&, std::uint64_t index, const sessions::Delayed&)>&
+                    change) const;
 
   // What RaftMachine asks for.
   std::uint64_t applied();

@@ -149,6 +149,12 @@ void upsert(
   note(transaction, check);
   set_index(transaction, kChecksIndex, index);
   if (!changed) return;
+  if (before && before->service_id != check.service_id) { // those that it has counted for
+    for (const auto& left : services::list_of_node(transaction, check.node)) {
+      if (before->service_id.empty() || fold(left.id) == fold(before->service_id))
+        services::touch_aside(transaction, index, left.service);
+    }
+  }
   if (service) {
     services::touch(transaction, index, *service);
   } else {
@@ -171,6 +177,8 @@ void erase(
     set_index(transaction, services::index_name(check->service_name), index);
     if (const auto service = services::get(transaction, node, check->service_id)) {
       set_index(transaction, services::kind_index_name(service->kind), index);
+      if (service->service != check->service_name)
+        services::touch_aside(transaction, index, service->service);
     }
   }
   transaction.erase(key_of(node, id));

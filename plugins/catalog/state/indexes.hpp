@@ -34,8 +34,8 @@ inline constexpr std::string_view kCASerialIndex = "connect-ca-builtin-serial";
 /// When the last instance of some service went.
 inline constexpr std::string_view kExtinctionIndex = "service_last_extinction";
 
-/// When an instance of the service whose name follows last took another name, which leaves the
-/// index of the service as it is. Ours alone.
+/// When the service whose name follows last lost an instance or a check in a way that leaves its
+/// own index as it is, as in Consul: by another name, mostly. Ours alone.
 inline constexpr std::string_view kRenamedIndexPrefix = "service_renamed.";
 
 /// Where that index is kept: what to watch.

@@ -110,7 +110,8 @@ void erase_tree(Transaction& transaction, std::uint64_t index, std::string_view 
   if (entries.empty()) return;
   for (const auto& entry : entries)
     remove(transaction, entry);
-  // One for the whole tree: whoever lists below it finds nothing, and sees the index of the table.
+  // One for the whole tree: whoever lists below it finds nothing, and sees the index of the table,
+  // or of an older tombstone there.
   if (!prefix.empty()) bury(transaction, index, prefix);
   set_index(transaction, kKvsIndex, index);
 }

@@ -108,6 +108,10 @@ std::string index_name(std::string_view name) {
   return std::string{"service."}.append(name);
 }
 
+void touch_aside(Transaction& transaction, std::uint64_t index, std::string_view name) {
+  set_index(transaction, std::string{kRenamedIndexPrefix}.append(name), index);
+}
+
 void upsert(
     Transaction& transaction,
     std::uint64_t index,
@@ -126,7 +130,7 @@ void upsert(
   if (!catalog::upsert(transaction, key_of(node, service.id), index, before, service)) return;
   if (before) forget(transaction, node, *before);
   if (before && before->service != service.service)
-    set_index(transaction, std::string{kRenamedIndexPrefix} + before->service, index);
+    touch_aside(transaction, index, before->service);
   note(transaction, node, service);
   set_index(transaction, kServicesIndex, index);
   touch(transaction, index, service);

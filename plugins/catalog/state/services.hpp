@@ -65,6 +65,9 @@ void touch(Transaction& transaction, std::uint64_t index, const consul::NodeServ
 /// As touch, for every service of a node.
 void touch_node(Transaction& transaction, std::uint64_t index, std::string_view node);
 
+/// Notes a change of the service that touch() is not for: kRenamedIndexPrefix.
+void touch_aside(Transaction& transaction, std::uint64_t index, std::string_view name);
+
 /// As a snapshot has it, with its indexes.
 void restore(Transaction& transaction, std::string_view node, const consul::NodeService& service);
 

@@ -1,6 +1,7 @@
 #include "store.hpp"
 
 #include <plugins/catalog/grpc/health_view.hpp>
+#include <plugins/catalog/state/checks.hpp>
 #include <plugins/catalog/state/registration.hpp>
 
 #include <gtest/gtest.h>
@@ -18,6 +19,17 @@ protected:
     service.id = id;
     service.service = name;
     service.port = port;
+    store.apply(++index, [&](auto& t) { register_all(t, index, request, kUndelayed); });
+  }
+
+  /// The one check there is, now of that instance; of the node without one.
+  void check(const std::string& id) {
+    consul::RegisterRequest request;
+    request.node = "n1";
+    auto& check = request.check.emplace();
+    check.node = "n1";
+    check.check_id = "c";
+    check.service_id = id;
     store.apply(++index, [&](auto& t) { register_all(t, index, request, kUndelayed); });
   }
 
@@ -103,6 +115,28 @@ TEST_F(HealthViewTest, KnowsOfAnInstanceThatTookAnotherNameMeanwhile) {
   put("a", 80, "db");
   HealthView back{"web", "", false, 2};
   EXPECT_EQ(advance(back), (Told{"0 new", "3 +b", "3 end"}));
+}
+
+TEST_F(HealthViewTest, KnowsOfACheckThatHasGoneToAnotherInstance) {
+  put("a");
+  put("other", 80, "db");
+  for (const auto* before : {"a", ""}) {
+    check(before);
+    HealthView view{"web", "", false, 0};
+    advance(view);
+    check("other");
+    EXPECT_EQ(advance(view), (Told{std::to_string(index) + " +a"})) << before;
+  }
+}
+
+TEST_F(HealthViewTest, KnowsOfACheckThatGoesUnderTheNameBefore) {
+  put("a", 80, "db");
+  check("a");
+  put("a");
+  HealthView view{"web", "", false, 0};
+  advance(view);
+  store.apply(++index, [&](auto& t) { checks::erase(t, index, "n1", "c", kUndelayed); });
+  EXPECT_EQ(advance(view), (Told{"4 +a"}));
 }
 
 /// Its index is that of the proxies that are left, and says nothing of one that has gone.

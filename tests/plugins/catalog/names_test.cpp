@@ -60,6 +60,14 @@ protected:
   std::uint64_t index = 0;
 };
 
+TEST_F(NamesTest, NoTargetIsLongerThanANameMayBe) {
+  const std::string label(58, 'a');
+  const auto four = label + '.' + label + '.' + label + '.' + label;
+  put(four + "aa", "10.0.0.1"); // 255 bytes with node.dc1.consul
+  put(four + "aaa", "10.0.0.2");
+  EXPECT_EQ(ask("web.service.consul", dns::Type::Srv).answers.size(), 1U);
+}
+
 TEST_F(NamesTest, NamesMeanAddresses) {
   put("n1", "10.0.0.1");
   put("n2", "10.0.0.2", "warning");
