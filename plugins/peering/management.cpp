@@ -24,7 +24,8 @@ constexpr std::size_t kNameMax = 63;
 constexpr std::chrono::seconds kExchangeLimit{3};
 constexpr std::chrono::seconds kAttemptLimit{2};
 constexpr milliseconds kPause{150};
-constexpr int kWriteAttempts = 16; // of a config entry that others write too
+constexpr std::size_t kAddressesAsked = 8; // whatever that takes: the leader may be the last
+constexpr int kWriteAttempts = 16;         // of a config entry that others write too
 
 GrpcStatus invalid(std::string text) {
   return {SY_GRPC_INVALID_ARGUMENT, std::move(text), {}};
@@ -305,7 +306,8 @@ Management::exchange(messages::Peering peering, peerstream::Token token) const {
     if (status.code == SY_GRPC_PERMISSION_DENIED)
       co_return GrpcStatus{
           status.code, "a new peering token must be generated: " + status.message, {}};
-    if (Workers::Clock::now() + kPause > limit)
+    const auto each_asked = next + 1 >= std::min(addresses.size(), kAddressesAsked);
+    if (each_asked && Workers::Clock::now() + kPause > limit)
       co_return GrpcStatus{
           status.code, "cannot exchange the secret of the token: " + status.message, {}};
     co_await server_.pause(kPause);

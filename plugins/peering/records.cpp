@@ -186,17 +186,6 @@ Records::Places Records::imported_places(std::string_view peer, std::string_view
   return places;
 }
 
-std::size_t Records::instances_of(std::string_view service) const {
-  std::size_t count = 0;
-  read([&](const CatalogReader& reader) {
-    scan(
-        reader, "service-names", below(service), [&](std::string_view, std::span<const std::byte>) {
-          ++count;
-        });
-  });
-  return count;
-}
-
 std::string fold(std::string_view text) {
   std::string folded{text};
   std::ranges::transform(folded, folded.begin(), [](char c) {

@@ -63,9 +63,6 @@ public:
 
   [[nodiscard]] Places imported_places(std::string_view peer, std::string_view service) const;
 
-  /// How many instances a service has.
-  [[nodiscard]] std::size_t instances_of(std::string_view service) const;
-
 private:
   template <class Look>
   void read(Look look) const;

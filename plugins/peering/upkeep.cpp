@@ -38,11 +38,14 @@ void Upkeep::look() {
     clean_.clear();
     return wake_all();
   }
+  const auto restores = server_.records().restores();
+  if (std::exchange(restores_, restores) != restores) clean_.clear(); // their remains may be back
   std::set<std::string> known;
   for (const auto& peering : server_.records().peerings()) {
     known.insert(peering.id());
     look_at(peering);
   }
+  std::erase_if(clean_, [&](const auto& each) { return !known.contains(each.first); });
   for (const auto& [id, session] : sessions_.all()) {
     if (!known.contains(id)) session->terminate();
     session->look();

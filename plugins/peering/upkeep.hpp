@@ -60,6 +60,7 @@ private:
   std::map<std::string, Dialled> dialled_;              ///< by the ids of their peerings
   std::set<std::string> cleaning_;                      ///< ids of ended ones whose remains go
   std::map<std::string, messages::PeeringState> clean_; ///< the same, and whose remains have gone
+  std::uint64_t restores_ = 0; ///< of the catalog, of whose state that is known
   std::set<std::shared_ptr<Signal>> waiting_;
   Workers::Alarm again_; ///< looks once more
 };

@@ -46,6 +46,9 @@ public:
     // One that has lasted was a good one: whatever ended it is new. So was one that the peer has
     // taken and then left, as for a swap or another leader.
     if (lasted || (left && departures_ <= kDeparturesMax)) failures_ = followers_ = 0;
+    // Nor does one that does not lead.
+    if (code == kFailedPrecondition && ++asked_ % std::min(addresses, 8U) != 0)
+      return retry_delay(code, 1);
     const auto delay = retry_delay(code, ++(code == kFailedPrecondition ? followers_ : failures_));
     // So a peer refuses that still has the stream of a leader who is lost, until its keepalive ends
     // that.
@@ -55,7 +58,9 @@ public:
 private:
   std::uint32_t departures_ = 0;
   std::uint32_t unreached_ = 0; ///< addresses in a row
-  std::uint32_t followers_ = 0; ///< apart from `failures_`: an election has dozens within a second
+  std::uint32_t asked_ = 0;     ///< servers that did not lead
+  std::uint32_t followers_ =
+      0; ///< rounds of them, apart from `failures_`: an election has dozens within a second
   std::uint32_t failures_ = 0;
 };
 

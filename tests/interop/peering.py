@@ -5,6 +5,7 @@ import base64
 import concurrent.futures
 import itertools
 import json
+import socket
 import threading
 import time
 import unittest
@@ -56,6 +57,38 @@ class Peering(Peered):
         self.becomes({"web1": ["critical"]}, there)  # and the new one is no news any more
         here.export("there", "*")
         self.becomes({"db1": ["passing"]}, there, "db")
+
+    def test_what_no_peer_takes_keeps_nothing_else_back(self):
+        here, there = self.sharing()
+        here.export("there", "*")
+        for number, service in enumerate(({"Service": b"caf\xe9"}, {"Service": "x" * 5000}, {"Service": "web", "Tags": [b"caf\xe9"]})):
+            here.write("Catalog.Register", Node="n9", Address="10.0.0.9", Service={"ID": f"odd{number}"} | service)
+        here.register(status="critical")
+        self.becomes({"web1": ["critical"]}, there)
+        self.assertEqual(list(here.ask("PeeringRead", Name="there").Peering.StreamStatus.ExportedServices), ["web"])
+
+    def test_what_comes_after_it_was_taken_back_is_not_told(self):
+        """Thousands of names make each pass long. What the next one would withdraw has been written there all the same."""
+        here, there = self.sharing()
+        many = [f"s{number}" for number in range(3000)]
+        here.export("there", *many, "web", "zz")
+        here.export("there", *many, "web", "zzz")
+        here.register("secret", name="zz", node="hidden")
+        here.register("last", name="zzz")
+        until(lambda: there.imported("here", "zz") or there.imported("here", "zzz"), "a pass has come to its end")
+        self.assertEqual(there.imported("here", "zz"), {})
+
+    def test_a_check_that_moves_is_missed(self):
+        here, there = self.sharing()
+        here.register("db1", name="db")
+        here.write("Catalog.Register", Node="n1", Address="10.0.0.1", Check={"CheckID": "of-web1", "Name": "answers", "ServiceID": "db1"})
+        self.becomes({"web1": []}, there)
+
+    def test_the_leader_is_found_behind_servers_that_are_silent(self):
+        here, there = self.clusters()
+        silent = ["{}:{}".format(*self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()) for _ in range(2)]
+        token = here.ask("GenerateToken", PeerName="there", ServerExternalAddresses=[*silent, here.members[0].external]).PeeringToken
+        there.ask("Establish", PeerName="here", PeeringToken=token)
 
     def test_a_deleted_peering_leaves_nothing(self):
         for deletes_there in (False, True):

@@ -17,6 +17,7 @@ import unittest
 import uuid
 
 from peering_clusters import ACTIVE, HERE, STEP, STREAM, TERMINATED, Cluster, Peered, message, until  # first: it says where the others are
+import backups
 import grpc
 from certificates import Authority
 from grpc_messages import descriptors
@@ -164,6 +165,16 @@ class Accepted(Peered):
         deleted = self.open()  # while the first stream has not ended
         deleted.hears("terminated")
         self.assertEqual(deleted.hears("code"), ABORTED)
+
+    def test_a_deletion_that_a_backup_brings_back_ends_again(self):
+        stranger = self.open()
+        stranger.hears("request")
+        self.here.ask("PeeringDelete", Name="there")
+        _, backup = backups.ask(self.here.leader().at)  # while the stream has not ended
+        stranger.say(end={})
+        until(lambda: not self.here.ask("PeeringList").Peerings, "it has gone")
+        self.assertEqual(backups.ask(self.here.leader().at, backup, Op=backups.RESTORE)[0]["Error"], b"")
+        until(lambda: not self.here.ask("PeeringList").Peerings, "it has gone again")
 
     def test_where_a_peer_is_stays_as_it_first_said(self):
         first = self.open()

@@ -39,6 +39,14 @@ TEST(Retries, WaitsLongOnlyWhenNoServerIsReached) {
     EXPECT_EQ(retries.after({kUnavailable}, 3), delay);
 }
 
+TEST(Retries, WaitsLongOnlyWhenNoServerLeads) {
+  Retries retries;
+  for (int attempt = 0; attempt < 3 * 20; ++attempt)
+    static_cast<void>(retries.after({kFailedPrecondition}, 3));
+  for (const auto delay : {8ms, 8ms, 8192ms, 8ms})
+    EXPECT_EQ(retries.after({kFailedPrecondition}, 3), delay);
+}
+
 TEST(Retries, KeepsAskingAPeerThatHasAStreamStill) {
   Retries retries;
   for (const auto delay : {2s, 4s, 4s, 4s})
