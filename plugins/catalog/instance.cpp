@@ -58,6 +58,7 @@ void Instance::activate() {
 
 void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
   streams_.end();
+  server_.router().hold_no_more();
   server_.answer_who_waits();
   archives_.leave(done);
 }

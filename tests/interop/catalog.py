@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import json
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
@@ -122,6 +123,18 @@ class Catalog(Clustered):
     def test_writes_do_not_either_nor_go_to_the_next(self):
         error, _ = self.passed_to_a_frozen_leader("KVS.Apply", {"Op": "set", "DirEnt": {"Key": "any"}})
         self.assertEqual(error, "rpc error making call: leadership lost while committing log")
+
+    def test_a_follower_that_stops_holds_no_call_for_its_leader(self):
+        members = self.cluster(3, catalog={"rpc_hold_timeout": "60s"})
+        leader = self.leader_of(members)
+        follower = next(member for member in members if member is not leader)
+        sent = lambda: follower.server.metrics()["switchyard_netrpc_client_calls_total"]  # noqa: E731
+        index, before = self.ask(follower, "KVS.Get", {"Key": "any"})["Index"], sent()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            waits = pool.submit(self.speaker(follower).call, "KVS.Get", pack({"Key": "any", "MinQueryIndex": index}))
+            until(lambda: sent() > before, "it waits at the leader")
+            follower.server.signal(signal.SIGTERM)
+            self.assertIn(waits.result(timeout=15)[0], ("", "No cluster leader"))
 
     def test_a_follower_says_how_long_ago_it_has_heard_of_a_leader(self):
         members = self.cluster(3)

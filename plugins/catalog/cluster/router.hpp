@@ -61,6 +61,9 @@ public:
   /// The workers run. A catalog that a reload adds is called before that, and may never come to it.
   void begin_to_hold() noexcept { holds_ = true; }
 
+  /// It drains, and netrpc may send nothing any more: clients are to ask elsewhere, at once.
+  void hold_no_more() noexcept { holds_ = false; }
+
   /// The call could not be answered here, as another server leads or none: decides again soon, for
   /// as long as calls are held.
   void again(CallPointer call, Terms terms, Here here);
