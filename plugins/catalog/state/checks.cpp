@@ -7,6 +7,7 @@
 #include <plugins/catalog/state/services.hpp>
 
 #include <array>
+#include <utility>
 
 namespace switchyard::catalog::checks {
 namespace {
@@ -128,7 +129,8 @@ void upsert(
     Transaction& transaction,
     std::uint64_t index,
     consul::HealthCheck check,
-    const sessions::Delayed& delayed) {
+    const sessions::Delayed& delayed,
+    bool* node_touched) {
   if (check.status.empty()) check.status = kCritical;
   if (!nodes::get(transaction, check.node)) throw Refusal{"Missing node registration"};
   const auto service = complete(transaction, check);
@@ -157,7 +159,7 @@ void upsert(
   }
   if (service) {
     services::touch(transaction, index, *service);
-  } else {
+  } else if (node_touched == nullptr || !std::exchange(*node_touched, true)) {
     services::touch_node(transaction, index, check.node);
   }
 }

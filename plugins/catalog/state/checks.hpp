@@ -46,11 +46,14 @@ list_of_service(const Reader& reader, std::string_view node, std::string_view id
 /// the sessions that depend on it. One that is there already moves the index of the table all the
 /// same, and wakes who reads checks by themselves: as measured of Consul 1.8.7. Throws Refusal
 /// without its node or service.
+/// `node_touched`, false at first, is for checks of one node in a row: its services are gone
+/// through once.
 void upsert(
     Transaction& transaction,
     std::uint64_t index,
     consul::HealthCheck check,
-    const sessions::Delayed& delayed);
+    const sessions::Delayed& delayed,
+    bool* node_touched = nullptr);
 
 /// Removes a check and ends the sessions that depend on it. Does nothing when there is none.
 void erase(

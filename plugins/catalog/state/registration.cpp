@@ -59,6 +59,7 @@ void register_all(
       services::upsert(transaction, index, request.node, *request.service);
     });
   }
+  bool node_touched = false;
   const auto put_check = [&](const consul::HealthCheck& check) {
     if (check.node != request.node) {
       throw Refusal{
@@ -66,7 +67,7 @@ void register_all(
           bexpr::quote(request.node)};
     }
     try {
-      checks::upsert(transaction, index, check, delayed);
+      checks::upsert(transaction, index, check, delayed, &node_touched);
     } catch (const Refusal& refusal) {
       throw Refusal{
           std::string{"failed inserting check: "} + refusal.what() + " on node " +

@@ -32,7 +32,7 @@ std::vector<std::string> checks_of(const consul::Session& session) {
   std::vector<std::string> ids;
   std::set<std::string> known;
   const auto add = [&](const std::string& id) {
-    if (known.insert(id).second) ids.push_back(id);
+    if (known.insert(fold(id)).second) ids.push_back(id);
   };
   for (const auto& id : session.checks.value_or(std::vector<std::string>{}))
     add(id);

@@ -167,8 +167,9 @@ bool Changes::get(std::string_view key, std::string& record) const {
 void Changes::scan(std::string_view prefix, std::string_view from, const Visit& visit) const {
   auto& batch = const_cast<rocksdb::WriteBatchWithIndex&>(batch_);
   const Bounds bounds{prefix};
-  const std::unique_ptr<rocksdb::Iterator> at{
-      batch.NewIteratorWithBase(database_->NewIterator(bounds.options))};
+  // The batch needs the bounds, too: or it steps over all that it has erased behind the prefix.
+  const std::unique_ptr<rocksdb::Iterator> at{batch.NewIteratorWithBase(
+      database_->DefaultColumnFamily(), database_->NewIterator(bounds.options), &bounds.options)};
   visit_all(*at, prefix, from, visit);
 }
 
