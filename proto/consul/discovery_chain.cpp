@@ -79,11 +79,12 @@ private:
     return {};
   }
 
-  /// False once the chains have been too much work, or this one has another problem.
+  /// False once the chain has been too much work, or has another problem.
   bool may_visit(const Target& target) {
-    entries_.work += kTargetWork + target.id().size();
-    if (entries_.work > kWorkMax)
-      refuse("discovery chain " + bexpr::quote(service_) + " is too long");
+    const auto work = kTargetWork + target.id().size();
+    entries_.spend(work);
+    work_ += work;
+    if (work_ > kWorkMax) refuse("discovery chain " + bexpr::quote(service_) + " is too long");
     return chain_.problem.empty();
   }
 
@@ -115,6 +116,7 @@ private:
 
   /// Empty where there is no splitter.
   Node split(const std::string& service, std::size_t depth) {
+    entries_.spend(kTargetWork + service.size());
     auto node = "splitter:" + service + '.' + std::string{kNamespace};
     if (nodes_.contains(node)) return node;
     const auto* splitter = entries_.splitter(service);
@@ -209,7 +211,7 @@ private:
   void note_protocol(const std::string& service) {
     const auto* defaults = entries_.defaults(service);
     auto protocol = small_letters(defaults != nullptr ? defaults->protocol : entries_.protocol);
-    entries_.work += protocol.size();
+    entries_.spend(protocol.size());
     if (protocol.empty()) protocol = "tcp";
     if (chain_.protocol.empty()) chain_.protocol = protocol;
     if (protocol == chain_.protocol) return;
@@ -244,6 +246,7 @@ private:
   const ChainEntries& entries_;
   std::string service_;
   Chain chain_;
+  std::size_t work_ = 0;
   std::map<Node, std::vector<Node>, std::less<>> nodes_;
   std::vector<Node> way_;
   std::set<Node, std::less<>> done_;

@@ -22,9 +22,9 @@ struct ChainEntries {
   std::function<const ServiceDefaults*(std::string_view service)> defaults;
   std::string protocol; ///< of all services that have no defaults; empty: nothing says one
 
-  /// Of all chains that have been followed through these: they share one bound, for a change that
-  /// every server has to apply may touch any number of them.
-  mutable std::size_t work = 0;
+  /// Told of the work as it is done, in about bytes, and may throw. Each chain has a bound of its
+  /// own, but a change may touch any number of them.
+  std::function<void(std::size_t work)> spend = [](std::size_t) {};
 };
 
 /// What the chain of a service comes to.

@@ -192,7 +192,8 @@ private:
       auto positive = operand();
       if (!positive) return std::nullopt;
       Expression negative{Kind::Arithmetic};
-      negative.parts = {Expression{Kind::Integer}, std::move(*positive)};
+      negative.parts.push_back(Expression{Kind::Integer});
+      negative.parts.push_back(std::move(*positive)); // a list in braces would copy it
       negative.operators = "-";
       return negative;
     }

@@ -10,7 +10,6 @@ namespace {
 // A template is tried by every server when it is applied, and again at each start: a few bytes of
 // it must not stand for gigabytes. RE2 takes the square of its groups, and each may be the name.
 constexpr int kGroupsMax = 100;
-constexpr int kProgramMax = 5000; // instructions of RE2, of which each may run for each byte
 constexpr std::size_t kNameMax = 4096;
 
 /// Calls `visit(path, text)` for each text of a query's Service in the order of Go's declaration,
@@ -86,6 +85,16 @@ bool is_template(const PreparedQuery& query) noexcept {
   return !query.template_options.type.empty();
 }
 
+bool is_costly(const PreparedQuery& query) {
+  constexpr std::size_t kStepsMax = 20'000'000; // less than a second
+  constexpr std::size_t kRegexpMax = 4096;      // RE2 takes 30 KiB for each \pL before it says no
+  if (!is_template(query)) return false;
+  if (query.template_options.regexp.size() > kRegexpMax) return true;
+  const RE2 regexp{query.template_options.regexp, RE2::Quiet};
+  return regexp.ok() &&
+         static_cast<std::size_t>(regexp.ProgramSize()) * query.name.size() > kStepsMax;
+}
+
 boost::system::result<QueryTemplate, NoTemplate>
 QueryTemplate::compile(const PreparedQuery& query) {
   const auto& options = query.template_options;
@@ -108,7 +117,6 @@ QueryTemplate::compile(const PreparedQuery& query) {
     if (!regexp->ok()) return NoTemplate{go_words(*regexp)};
     if (regexp->NumberOfCapturingGroups() > kGroupsMax)
       return NoTemplate{"Bad Regexp: more than " + std::to_string(kGroupsMax) + " groups"};
-    if (regexp->ProgramSize() > kProgramMax) return NoTemplate{"Bad Regexp: it is too large"};
     compiled.regexp_ = std::move(regexp);
   }
   const auto trial = compiled.render(query.name, "");

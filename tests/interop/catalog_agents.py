@@ -10,7 +10,7 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent / folder) for folder
 
 import stage  # first: it says where the others are
 import rpc_replay
-from speaker import OPTIONS, Speaker, pack
+from speaker import OPTIONS, Inside, Speaker, pack
 
 HERE = {"Datacenter": "dc1"}
 FIRST, SECOND = "11111111-2222-4333-8444-555555555555", "66666666-7777-4888-9999-aaaaaaaaaaaa"
@@ -66,6 +66,17 @@ class Agents(unittest.TestCase):
     def test_no_coordinate_waits_with_a_name_of_any_length(self):
         where = {"Adjustment": 0.0, "Error": 1.5, "Height": 1e-5, "Vec": [0.0] * 8}
         self.assertIn("too long", self.speaker.call("Coordinate.Update", pack(HERE | {"Node": "n" * 5000, "Coord": where}))[0])
+
+    def test_no_command_comes_into_the_log_that_would_hold_every_server(self):
+        def write(kind, **entry):
+            return self.speaker.call("ConfigEntry.Apply", pack(Inside([kind, HERE | {"Op": "upsert", "Entry": {"Kind": kind} | entry}])))[0]
+
+        self.assertEqual(write("service-resolver", Name="w", Failover={"*": {"Datacenters": [f"d{n}" for n in range(10_000)]}}), "")
+        listeners = [{"Port": port, "Protocol": "tcp", "Services": [{"Name": "w"}]} for port in range(1, 400)]
+        self.assertEqual(write("ingress-gateway", Name="g", Listeners=listeners[:3]), "")
+        self.assertIn("too long, all together", write("ingress-gateway", Name="g", Listeners=listeners))
+        query = {"Name": "a" * 4000, "Service": {"Service": "w"}, "Template": {"Type": "name_prefix_match", "Regexp": "(?:a?){1000}" * 60}}
+        self.assertIn("Regexp is too large", self.speaker.call("PreparedQuery.Apply", pack(HERE | {"Op": "create", "Query": query}))[0])
 
     def test_who_was_lost_is_found_by_its_calls(self):
         """As after a restored archive, or a Consul that has led before."""

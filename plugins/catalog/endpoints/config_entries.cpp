@@ -2,6 +2,7 @@
 #include <plugins/catalog/endpoints/endpoints.hpp>
 #include <plugins/catalog/endpoints/replies.hpp>
 #include <plugins/catalog/state/config_entries.hpp>
+#include <plugins/catalog/state/discovery_chains.hpp>
 #include <plugins/catalog/state/indexes.hpp>
 #include <proto/consul/chain_entries.hpp>
 #include <proto/consul/config_defaults.hpp>
@@ -120,6 +121,12 @@ void propose(
   if (request.kind == kExportedServices && server.has_consul_servers()) {
     throw Refusal{"a server of the cluster is a Consul that does not know " + request.kind};
   }
+  const auto machine = server.machine();
+  if (!machine) return server.held_calls().take(call);
+  const auto head = consul::decode_config_entry_head(request.entry.bytes);
+  const auto* entry = request.op == "delete" ? nullptr : &request.entry;
+  if (head && discovery_chains::is_costly(*machine->snapshot(), request.kind, head->name, entry))
+    throw Refusal{"the discovery chains that this change touches are too long, all together"};
   request.datacenter = server.config().datacenter;
   std::vector<std::byte> command{static_cast<std::byte>(CommandType::ConfigEntry)};
   consul::encode_config_entry(request, command);

@@ -14,6 +14,7 @@
 #include <proto/consul/duration.hpp>
 #include <proto/consul/prepared_query.hpp>
 #include <proto/consul/query.hpp>
+#include <proto/consul/query_template.hpp>
 
 #include <algorithm>
 #include <random>
@@ -86,6 +87,8 @@ void prepare_query(const Reader& state, const std::string& op, consul::PreparedQ
   }
   try {
     refuse(query);
+    if (consul::is_costly(query))
+      throw Refusal{"the Regexp is too large, by itself or for so long a Name"};
   } catch (const Refusal& refusal) {
     throw Refusal{std::string{"Invalid prepared query: "} + refusal.what()};
   }

@@ -109,6 +109,8 @@ public:
     entries_.protocol = protocol_of(proxies("global"));
   }
 
+  void tell_work(std::function<void(std::size_t)> spend) { entries_.spend = std::move(spend); }
+
   void run() {
     if (change_.kind == kIngress || change_.kind == kTerminating) {
       if (change_.entry != nullptr) check_gateway();
@@ -184,6 +186,26 @@ void check_change(
   if (!concerns_chains(kind)) return;
   const Change change{kind, name, entry};
   Check{reader, change}.run();
+}
+
+bool is_costly(
+    const Reader& reader,
+    std::string_view kind,
+    std::string_view name,
+    const consul::Object* entry) {
+  constexpr std::size_t kWorkMax = 128U << 20; // four of the longest chains
+  if (!concerns_chains(kind)) return false;
+  const Change change{kind, name, entry};
+  std::size_t work = 0;
+  try {
+    Check check{reader, change};
+    check.tell_work([&work](std::size_t more) {
+      if ((work += more) > kWorkMax) throw Refusal{"too much"};
+    });
+    check.run();
+  } catch (const Refusal&) { // any other is made again when it is applied, in its place and order
+  }
+  return work > kWorkMax;
 }
 
 } // namespace switchyard::catalog::discovery_chains

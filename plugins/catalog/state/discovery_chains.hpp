@@ -16,4 +16,12 @@ void check_change(
     std::string_view name,
     const consul::Object* entry);
 
+/// True when check_change() of the same would take seconds. To be asked before the change is in a
+/// log: what is there, every version has to take.
+[[nodiscard]] bool is_costly(
+    const Reader& reader,
+    std::string_view kind,
+    std::string_view name,
+    const consul::Object* entry);
+
 } // namespace switchyard::catalog::discovery_chains

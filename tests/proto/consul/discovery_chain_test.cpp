@@ -78,18 +78,6 @@ TEST_F(DiscoveryChain, IsRefusedWhenRoutesTimesDatacentersAreTooMany) {
   EXPECT_EQ(grow_to(1000), R"(discovery chain "web" is too long)");
 }
 
-TEST_F(DiscoveryChain, IsRefusedWhenListenersTimesDatacentersAreTooMany) {
-  resolvers["api"].failover.emplace()["*"].datacenters.emplace(10'000, "dc2");
-  IngressGateway gateway;
-  auto& listener = gateway.listeners.emplace().emplace_back();
-  listener.protocol = "http";
-  listener.services.emplace().emplace_back().name = "api";
-  EXPECT_EQ(refuse_protocols(entries, gateway, Written::Gateway), "");
-  gateway.listeners->resize(100, gateway.listeners->front());
-  EXPECT_EQ(
-      refuse_protocols(entries, gateway, Written::Gateway), R"(discovery chain "api" is too long)");
-}
-
 TEST_F(DiscoveryChain, EndsSomewhere) {
   for (int i = 0; i < 5000; ++i)
     split("s" + std::to_string(i), {"s" + std::to_string(i + 1)});

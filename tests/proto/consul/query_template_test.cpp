@@ -131,10 +131,22 @@ TEST(ConsulQueryTemplate, MakesNothingHugeOfLittle) {
   EXPECT_EQ(
       problem([&](auto& query) { query.template_options.regexp = times(101, "(n?)"); }),
       "Bad Regexp: more than 100 groups");
-  EXPECT_EQ(
-      problem([&](auto& query) { query.template_options.regexp = times(60, "(?:n?){1000}"); }),
-      "Bad Regexp: it is too large");
   EXPECT_NE(problem([](auto& query) { query.name += 'n'; }), "");
+}
+
+TEST(ConsulQueryTemplate, IsCostlyByItsExpressionTimesItsName) {
+  PreparedQuery query;
+  query.template_options.type = "name_prefix_match";
+  query.template_options.regexp = R"(^geo-([\pL\d]{1,8})$)";
+  query.name = "geo-";
+  EXPECT_FALSE(is_costly(query));
+  query.name.resize(4000, 'n');
+  EXPECT_TRUE(is_costly(query));
+  query.template_options.regexp = "^geo-(.*)$";
+  EXPECT_FALSE(is_costly(query));
+  query.template_options.regexp.append(4096, 'n');
+  query.name = "geo-";
+  EXPECT_TRUE(is_costly(query));
 }
 
 TEST(ConsulQueryTemplate, ExpressionsHaveABoundedDepth) {
