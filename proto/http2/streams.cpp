@@ -55,7 +55,7 @@ void Streams::read(
     std::uint32_t stream, std::span<const std::byte> payload, std::uint32_t message_max) noexcept {
   const auto place = find(stream);
   if (place == entries_.end() || place->too_large) return;
-  auto& [_, unanswered, left, prefix, too_large, window] = *place;
+  auto& [_, unanswered, left, begun, prefix, too_large, window] = *place;
   while (!payload.empty()) {
     if (prefix < kPrefixSize) {
       left = prefix == 0 ? 0 : left << 8 | std::to_integer<std::uint32_t>(payload[0]);
@@ -66,6 +66,7 @@ void Streams::read(
     const auto part = std::min<std::size_t>(left, payload.size());
     payload = payload.subspan(part);
     left -= static_cast<std::uint32_t>(part);
+    begun = left == 0 ? 0 : begun + static_cast<std::uint32_t>(part);
     if (left == 0) prefix = 0;
   }
 }
@@ -82,8 +83,9 @@ void Streams::receive(std::uint32_t stream, std::uint32_t bytes, std::uint32_t m
 void Streams::answer(std::uint32_t stream) noexcept {
   if (unanswered_ == 0) return;
   const auto place = find(stream);
-  if (place == entries_.end() || place->prefix != 0 || place->too_large) return;
-  unanswered_ -= std::exchange(place->unanswered, 0);
+  if (place == entries_.end() || place->too_large) return;
+  const auto left = std::min(place->unanswered, place->message_begun);
+  unanswered_ -= std::exchange(place->unanswered, left) - left;
 }
 
 void Streams::change_window(std::uint32_t stream, std::int64_t bytes) noexcept {

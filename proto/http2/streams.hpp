@@ -13,7 +13,7 @@ namespace switchyard::http2 {
 enum class Side : std::uint8_t { Client, Server };
 
 /// Which streams are open, which side may still send on them, how much the client has sent that the
-/// server has not answered, and how much the server may send: 24 bytes a stream. Knows nothing of
+/// server has not answered, and how much the server may send: 28 bytes a stream. Knows nothing of
 /// idle and closed streams.
 /// Only ids that a client may use: odd ones.
 class Streams {
@@ -39,8 +39,8 @@ public:
   /// The client has sent `bytes` of payload on `stream`, if it is open. Of one stream `most` count.
   void receive(std::uint32_t stream, std::uint32_t bytes, std::uint32_t most) noexcept;
 
-  /// The server has sent something on `stream`: it has what came before, unless that ends within a
-  /// message, which nobody can have taken.
+  /// The server has sent something on `stream`: it has what came before, but for a message that is
+  /// not whole.
   void answer(std::uint32_t stream) noexcept;
 
   /// The client has granted `bytes` on `stream`, if it is open; below 0 the server has sent them.
@@ -59,8 +59,9 @@ private:
     std::uint32_t state; ///< the id without its lowest bit, then what each side has ended
     std::uint32_t unanswered = 0;
     std::uint32_t message_left = 0; ///< bytes still to come; while its prefix comes, what that says
-    std::uint8_t prefix = 0;        ///< bytes of it that have come
-    bool too_large = false;         ///< a message was, which the server holds until it is whole
+    std::uint32_t message_begun = 0; ///< bytes that have come, behind its prefix
+    std::uint8_t prefix = 0;         ///< bytes of it that have come
+    bool too_large = false;          ///< a message was, which the server holds until it is whole
     Window window{};
   };
 

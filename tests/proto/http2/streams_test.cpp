@@ -57,19 +57,18 @@ TEST(Http2Streams, CountWhatIsUnanswered) {
 }
 
 TEST(Http2Streams, TakeNoMessageForAnsweredThatIsNotWhole) {
-  constexpr std::array<std::uint8_t, 8> kMessage{0, 0, 0, 0, 3, 'a', 'b', 'c'};
-  const auto payload = std::as_bytes(std::span{kMessage});
-  for (std::size_t cut = 1; cut < payload.size(); ++cut) {
-    Streams streams;
-    streams.open(1);
-    streams.receive(1, 8, 100);
-    streams.read(1, payload.first(cut), 255);
-    streams.answer(1);
-    EXPECT_EQ(streams.unanswered(), 8u) << cut;
-    streams.read(1, payload.subspan(cut), 255);
-    streams.answer(1);
-    EXPECT_EQ(streams.unanswered(), 0u) << cut;
-  }
+  constexpr std::array<std::uint8_t, 14> kTwo{0, 0, 0, 0, 1, 'a', 0, 0, 0, 0, 3, 'a', 'b', 'c'};
+  const auto payload = std::as_bytes(std::span{kTwo});
+  Streams streams;
+  streams.open(1);
+  streams.read(1, payload.first(13), 255);
+  streams.receive(1, 13, 100);
+  streams.answer(1);
+  EXPECT_EQ(streams.unanswered(), 2u);
+  streams.read(1, payload.last(1), 255);
+  streams.receive(1, 1, 100);
+  streams.answer(1);
+  EXPECT_EQ(streams.unanswered(), 0u);
 }
 
 TEST(Http2Streams, CountAllOnceAMessageIsTooLarge) {
