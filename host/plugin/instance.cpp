@@ -448,7 +448,13 @@ const std::vector<std::string>& Instance::unbound() const noexcept {
 OrRefusal<void> Instance::take_registrations(const Instance* before) {
   const auto* had =
       before != nullptr && before->state_->interfaces ? &*before->state_->interfaces : nullptr;
-  return state_->interfaces->take_registrations(had);
+  auto taken = state_->interfaces->take_registrations(had);
+  if (!taken && taken.error().code == CallHung) give_up(taken.error().text); // it may yet be called
+  return taken;
+}
+
+void Instance::take_registrations_back(const Instance& from) {
+  state_->interfaces->take_registrations_back(*from.state_->interfaces);
 }
 
 std::size_t Instance::calls() const {

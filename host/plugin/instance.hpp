@@ -127,8 +127,12 @@ public:
   [[nodiscard]] const std::vector<std::string>& unbound() const noexcept;
 
   /// Exchanges what it has registered with others for what `before` has, in one step of each of
-  /// them; null: for nothing. On failure nothing has changed.
+  /// them; null: for nothing. On failure nothing has changed; when a provider hangs in it, this one
+  /// is given up.
   OrRefusal<void> take_registrations(const Instance* before);
+
+  /// The way back. What fails on it is logged.
+  void take_registrations_back(const Instance& from);
 
   /// How many calls of others run through what it has registered with them. Any thread.
   [[nodiscard]] std::size_t calls() const;

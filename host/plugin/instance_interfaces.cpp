@@ -1,5 +1,6 @@
 #include <host/plugin/instance_interfaces.hpp>
 
+#include <atomic>
 #include <memory>
 #include <utility>
 
@@ -74,14 +75,37 @@ OrRefusal<void> InstanceInterfaces::take_registrations(const InstanceInterfaces*
     return {};
   }
   const auto clause = std::make_shared<std::optional<std::string>>();
-  const auto exchanged =
-      call_("exchange()", [clause, giver, after = &owner_, journal](sy_error*) -> sy_status {
-        *clause = journal->exchange(giver, after);
+  const auto decided = std::make_shared<std::atomic_flag>(); // by its end, or by its limit
+  const auto exchanged = call_(
+      "its provider's exchange()",
+      [clause, decided, giver, after = &owner_, journal](sy_error*) -> sy_status {
+        *clause = journal->exchange(giver, after, [&] { return !decided->test_and_set(); });
         return SY_OK;
       });
-  if (!exchanged) return exchanged;
+  if (!exchanged) {
+    decided->test_and_set();
+    return exchanged;
+  }
   if (*clause) return refuse(NotExchanged, owner_.plugin, {**clause});
   return {};
+}
+
+void InstanceInterfaces::take_registrations_back(const InstanceInterfaces& from) {
+  const auto& known = owner_.shared.journal;
+  if (known.registrations_of(&from.owner_).empty() && known.registrations_of(&owner_).empty())
+    return static_cast<void>(take_registrations(&from)); // which calls nobody
+  const auto refused = std::make_shared<std::vector<std::string>>();
+  const auto exchanged = call_(
+      "its provider's exchange()",
+      [refused, giver = &from.owner_, after = &owner_, journal = &owner_.shared.journal](
+          sy_error*) -> sy_status {
+        *refused = journal->exchange_anyhow(giver, after);
+        return SY_OK;
+      });
+  const auto& log = owner_.shared.log;
+  if (!exchanged) return log.write(owner_.plugin, SY_LOG_ERROR, exchanged.error().text);
+  for (const auto& clause : *refused)
+    log.write(owner_.plugin, SY_LOG_ERROR, "registration refused " + clause);
 }
 
 std::size_t InstanceInterfaces::calls() const {

@@ -37,6 +37,9 @@ public:
   /// them; null: for nothing. On failure nothing has changed.
   [[nodiscard]] OrRefusal<void> take_registrations(const InstanceInterfaces* before);
 
+  /// The way back. What fails on it is logged.
+  void take_registrations_back(const InstanceInterfaces& from);
+
   /// How many calls of others run through what it has registered with them. Any thread.
   [[nodiscard]] std::size_t calls() const;
 

@@ -59,6 +59,11 @@ struct Journal::State {
       aside; ///< owners of what no registrar has, or only calls still run through
   std::vector<Registrar> registrars; ///< in the order they came
 
+  std::vector<Registrar> all_registrars() {
+    const std::lock_guard lock{quiescence.mutex};
+    return registrars;
+  }
+
   std::vector<Registrar> registrars_of(std::string_view id) {
     const std::lock_guard lock{quiescence.mutex};
     std::vector<Registrar> found;
@@ -156,6 +161,27 @@ struct Journal::State {
     return SY_OK;
   }
 
+  /// The same, if need be one after the other. A clause for each that it refuses.
+  std::vector<std::string>
+  exchange_anyhow(const Registrar& at, const Registrations& before, const Registrations& after) {
+    std::vector<std::string> refused;
+    sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
+    if (exchange(at, before, after, &error) == SY_OK) return refused;
+    for (const auto& registration : before)
+      unbind(*registration, at);
+    for (const auto& registration : after) {
+      if (registration->id == at.id && bind(*registration, at, &error) != SY_OK)
+        refused.push_back(clause(*registration, error));
+    }
+    return refused;
+  }
+
+  void change_places(const void* before, const void* after) {
+    const std::lock_guard lock{quiescence.mutex};
+    std::erase(aside, after);
+    if (before != nullptr) aside.push_back(before);
+  }
+
   static void unbind(sy_registration& registration, const Registrar& from) {
     if (std::erase(registration.bound, from.provider) == 0) return;
     from.table->unbind(from.provider, &registration);
@@ -229,6 +255,7 @@ void Journal::abandon(std::string_view id, const void* provider) {
   state_->remove_registrar(id, provider);
   for (const auto& registration : state_->select([&](const auto& r) { return r.id == id; })) {
     std::erase(registration->bound, provider);
+    const std::lock_guard lock{state_->quiescence.mutex};
     state_->abandoned.push_back(registration);
   }
 }
@@ -271,28 +298,39 @@ void Journal::unbind_lasting(const void* owner) {
   }
 }
 
-std::optional<std::string> Journal::exchange(const void* before, const void* after) {
+std::optional<std::string> Journal::exchange(
+    const void* before, const void* after, const std::function<bool()>& still_wanted) {
   const auto gone = state_->select([&](const auto& r) { return r.owner == before; });
   const auto come = state_->select([&](const auto& r) { return r.owner == after; });
-  std::vector<State::Registrar> registrars;
-  {
+  const auto registrars = state_->all_registrars();
+  sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
+  const auto refuses = std::ranges::find_if(
+      registrars, [&](const auto& at) { return State::exchange(at, gone, come, &error) != SY_OK; });
+  const bool wanted = still_wanted();
+  if (refuses == registrars.end() && wanted) {
+    state_->change_places(before, after);
+    return std::nullopt;
+  }
+  if (!wanted) { // their owners may have gone meanwhile
     const std::lock_guard lock{state_->quiescence.mutex};
-    registrars = state_->registrars;
+    for (const auto* set : {&gone, &come})
+      state_->abandoned.insert(state_->abandoned.end(), set->begin(), set->end());
   }
-  for (auto at = registrars.begin(); at != registrars.end(); ++at) {
-    sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
-    if (State::exchange(*at, gone, come, &error) == SY_OK) continue;
-    // Whoever had the old set a moment ago takes it back.
-    for (auto done = registrars.begin(); done != at; ++done) {
-      sy_error unwanted{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
-      static_cast<void>(State::exchange(*done, come, gone, &unwanted));
-    }
-    return "the provider of " + at->id + " says: " + std::string{said(error)};
+  for (auto done = registrars.begin(); done != refuses; ++done) {
+    if (state_->has(*done)) static_cast<void>(state_->exchange_anyhow(*done, come, gone));
   }
-  const std::lock_guard lock{state_->quiescence.mutex};
-  std::erase(state_->aside, after);
-  if (before != nullptr) state_->aside.push_back(before);
-  return std::nullopt;
+  if (!wanted) return "nobody waits for it any more";
+  return "the provider of " + refuses->id + " says: " + std::string{said(error)};
+}
+
+std::vector<std::string> Journal::exchange_anyhow(const void* before, const void* after) {
+  const auto gone = state_->select([&](const auto& r) { return r.owner == before; });
+  const auto come = state_->select([&](const auto& r) { return r.owner == after; });
+  std::vector<std::string> refused;
+  for (const auto& registrar : state_->all_registrars())
+    std::ranges::move(state_->exchange_anyhow(registrar, gone, come), std::back_inserter(refused));
+  state_->change_places(before, after);
+  return refused;
 }
 
 void Journal::end_soon(const void* owner, bool all) {

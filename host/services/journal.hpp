@@ -59,8 +59,16 @@ public:
 
   /// In one step of each registrar: what `before` (null: nobody) has registered is kept aside, and
   /// what `after` has kept aside is bound. Nothing, or a clause that says who does not take it:
-  /// then all is as it was.
-  [[nodiscard]] std::optional<std::string> exchange(const void* before, const void* after);
+  /// then all is as it was. So it is when `still_wanted`, which is asked last, says no: a registrar
+  /// may have taken longer than the caller has waited.
+  [[nodiscard]] std::optional<std::string> exchange(
+      const void* before, const void* after, const std::function<bool()>& still_wanted = [] {
+        return true;
+      });
+
+  /// The way back, on which there is no other: with a registrar that does not take it in one step,
+  /// one after the other. A clause for each that is bound nowhere then.
+  [[nodiscard]] std::vector<std::string> exchange_anyhow(const void* before, const void* after);
 
   /// Tells the calls that run through registrations of `owner` that their end is wanted soon: those
   /// that can last, or all of them.

@@ -95,7 +95,7 @@ OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin
       before.stand_aside();
       static_cast<void>(before.publish()); // its place was kept
     }
-    if (replaces) static_cast<void>(before.take_registrations(&fresh));
+    if (replaces) before.take_registrations_back(fresh);
     return published;
   }
   plugin.promote();
@@ -108,8 +108,8 @@ void change_hands_back(const SwapSurroundings& around, Generations& plugin) {
   const auto deadline = Interfaces::Clock::now() + around.config.limits.control_timeout;
   while (edges.hold(deadline) != nullptr) {
   }
-  static_cast<void>(plugin.warm()->take_registrations(&plugin.serving())); // its keys were kept
-  static_cast<void>(plugin.warm()->publish());                             // and its place
+  plugin.warm()->take_registrations_back(plugin.serving()); // its keys were kept
+  static_cast<void>(plugin.warm()->publish());              // and its place
   plugin.demote();
 }
 

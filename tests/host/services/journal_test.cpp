@@ -483,5 +483,38 @@ TEST(Journal, BearsAProviderThatComesBackLate) {
   EXPECT_EQ(journal.running(this), 0U);
 }
 
+TEST(Journal, UndoesAnExchangeThatNobodyWaitsForAnyMore) {
+  Journal journal{1s};
+  Endpoints endpoints;
+  const int old = 0;
+  const int fresh = 0;
+  sy_registration* registration = nullptr;
+  ASSERT_THAT(journal.attach(kId, &Endpoints::kTable, &endpoints), IsEmpty());
+  ASSERT_EQ(add(journal, &old, "KV.Get", 1, &registration), SY_OK);
+  journal.keep_aside(&fresh);
+  ASSERT_EQ(add(journal, &fresh, "KV.Get", 2, &registration), SY_OK);
+  EXPECT_NE(journal.exchange(&old, &fresh, [] { return false; }), std::nullopt);
+  EXPECT_THAT(journal.remove_all(&fresh), IsEmpty());
+  EXPECT_THAT(endpoints.answers(), ElementsAre(Pair("KV.Get", 1)));
+}
+
+TEST(Journal, GoesBackOneByOneWhereItCannotInOneStep) {
+  Journal journal{1s};
+  Endpoints endpoints;
+  const int old = 0;
+  const int fresh = 0;
+  sy_registration* registration = nullptr;
+  ASSERT_THAT(journal.attach(kId, &Endpoints::kTable, &endpoints), IsEmpty());
+  ASSERT_EQ(add(journal, &fresh, "KV.Get", 2, &registration), SY_OK);
+  journal.keep_aside(&old);
+  for (const auto* key : {"bad", "KV.Get"})
+    ASSERT_EQ(add(journal, &old, key, 1, &registration), SY_OK);
+  EXPECT_THAT(
+      journal.exchange_anyhow(&fresh, &old),
+      ElementsAre("\"bad\" of plugin catalog: no dot in the name"));
+  EXPECT_THAT(journal.remove_all(&fresh), IsEmpty());
+  EXPECT_THAT(endpoints.answers(), ElementsAre(Pair("KV.Get", 1)));
+}
+
 } // namespace
 } // namespace switchyard::host
