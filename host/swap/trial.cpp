@@ -112,6 +112,7 @@ TrialResult converse(int socket, const Trial& trial, Clock::time_point until) {
     if (!unsaid.empty()) {
       const auto sent = ::send(socket, unsaid.data(), unsaid.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
       if (sent > 0) unsaid.remove_prefix(static_cast<std::size_t>(sent));
+      if (sent < 0 && errno != EAGAIN && errno != EINTR) unsaid = {}; // or it is ready for ever
     }
     const auto read = read_more(socket, received);
     if (received.find(trial.answer) != std::string::npos) {

@@ -82,6 +82,13 @@ TEST(Trial, EndsAsItIsAnswered) {
   }
 }
 
+TEST(Trial, EndsWithWhoHearsNothingAndSaysNothing) {
+  const Conversation with;
+  ASSERT_EQ(::shutdown(with.there.get(), SHUT_RD), 0);
+  const auto until = std::chrono::steady_clock::now();
+  EXPECT_EQ(converse(with.here.get(), {"ping", "pong"}, until).end, TrialEnd::Silent);
+}
+
 TEST(Trial, SaysWhatItIsToSayAndThatItHasNoMore) {
   const Conversation with;
   with.say("pong");
