@@ -242,13 +242,11 @@ Server::prepare(const Config& next, const RouteTable& routes) const {
 std::optional<std::string> Server::follow_plugins() {
   const auto& routes = plugins_->dispatch()->routes;
   auto prepared = in_use_;
-  if (alpn_of(routes) != in_use_.alpn || listener_tls(config_, routes) != in_use_.listener_tls) {
-    if (auto made = with_tls(in_use_, config_, routes, server_names_)) {
-      prepared = *std::move(made);
-    } else { // the files of [tls] have changed: connections in clear are not to suffer from that
-      log_.component("tls")->error("offers the protocols of before why=\"{}\"", made.error());
-    }
-  }
+  prepared.alpn = alpn_of(routes);
+  prepared.listener_tls = listener_tls(config_, routes);
+  // What the files of [tls] hold by now, only a reload judges.
+  if (prepared.alpn != in_use_.alpn || prepared.listener_tls != in_use_.listener_tls)
+    prepared.tls = in_use_.tls->offering(prepared.alpn, prepared.listener_tls);
   return follow(std::move(prepared));
 }
 

@@ -50,25 +50,6 @@ ssl_ctx_st* new_context(const SSL_METHOD* method) {
   return context;
 }
 
-/// The sentence for a file that cannot be used, or empty.
-std::string use_certificate(SSL_CTX* context, const TlsConfig& config) {
-  if (SSL_CTX_use_certificate_chain_file(context, config.certificate.c_str()) != 1)
-    return "tls.certificate: cannot use " + config.certificate + ": " +
-           reason("it holds no certificate in PEM");
-  if (SSL_CTX_use_PrivateKey_file(context, config.key.c_str(), SSL_FILETYPE_PEM) != 1)
-    return "tls.key: cannot use " + config.key + ": " +
-           reason("it holds no private key in PEM without a password");
-  if (SSL_CTX_check_private_key(context) != 1)
-    return "tls.key: " + config.key + " is not the key of the certificate " + config.certificate;
-  return {};
-}
-
-std::string use_ca(SSL_CTX* context, const TlsConfig& config) {
-  if (SSL_CTX_load_verify_file(context, config.ca.c_str()) != 1)
-    return "tls.ca: cannot use " + config.ca + ": " + reason("it holds no certificate in PEM");
-  return {};
-}
-
 /// Where a connection has the name, a std::string, for which it was given a plugin's identity.
 int name_slot() {
   static const int slot = SSL_get_ex_new_index(
@@ -140,6 +121,57 @@ TlsContexts::TlsContexts(
 
 TlsContexts::~TlsContexts() = default;
 
+/// Certificate, key and authority for a context: from their files, or from contexts that have read
+/// them. Each gives the sentence for a file that cannot be used, or an empty one.
+class TlsContexts::Credentials {
+public:
+  explicit Credentials(const std::optional<TlsConfig>& config, const TlsContexts* read = nullptr)
+      : config_{config}, read_{read} {}
+
+  std::string use_certificate(SSL_CTX* context) const {
+    if (read_ != nullptr) {
+      SSL_CTX* const own = read_->client(true);
+      STACK_OF(X509)* chain = nullptr;
+      SSL_CTX_get0_chain_certs(own, &chain);
+      SSL_CTX_use_cert_and_key(
+          context, SSL_CTX_get0_certificate(own), SSL_CTX_get0_privatekey(own), chain, 1);
+      return {};
+    }
+    const auto& config = *config_;
+    if (SSL_CTX_use_certificate_chain_file(context, config.certificate.c_str()) != 1)
+      return "tls.certificate: cannot use " + config.certificate + ": " +
+             reason("it holds no certificate in PEM");
+    if (SSL_CTX_use_PrivateKey_file(context, config.key.c_str(), SSL_FILETYPE_PEM) != 1)
+      return "tls.key: cannot use " + config.key + ": " +
+             reason("it holds no private key in PEM without a password");
+    if (SSL_CTX_check_private_key(context) != 1)
+      return "tls.key: " + config.key + " is not the key of the certificate " + config.certificate;
+    return {};
+  }
+
+  std::string use_ca(SSL_CTX* context) const {
+    if (read_ != nullptr) {
+      SSL_CTX_set1_cert_store(context, SSL_CTX_get_cert_store(read_->client(false)));
+    } else if (SSL_CTX_load_verify_file(context, config_->ca.c_str()) != 1) {
+      return "tls.ca: cannot use " + config_->ca + ": " + reason("it holds no certificate in PEM");
+    }
+    return {};
+  }
+
+  /// What a client is told of whose certificates are taken.
+  void name_ca(SSL_CTX* context) const {
+    SSL_CTX_set_client_CA_list(
+        context,
+        read_ != nullptr
+            ? SSL_dup_CA_list(SSL_CTX_get_client_CA_list(read_->server(ServerTls::Native)))
+            : SSL_load_client_CA_file(config_->ca.c_str()));
+  }
+
+private:
+  const std::optional<TlsConfig>& config_;
+  const TlsContexts* read_;
+};
+
 /// What a server asks of its client, and what it agrees on with it.
 struct TlsContexts::Terms {
   bool trust_ca = true;
@@ -149,7 +181,7 @@ struct TlsContexts::Terms {
 };
 
 std::string
-TlsContexts::fill_server(Context& server, const Terms& terms, const TlsConfig* config) const {
+TlsContexts::fill_server(Context& server, const Terms& terms, const Credentials& from) const {
   server.reset(new_context(TLS_server_method()));
   SSL_CTX* context = server.get();
   SSL_CTX_set_tlsext_servername_callback(context, &choose_identity);
@@ -157,18 +189,17 @@ TlsContexts::fill_server(Context& server, const Terms& terms, const TlsConfig* c
   if (terms.alpn != nullptr)
     SSL_CTX_set_alpn_select_cb(
         context, &choose_alpn, const_cast<std::vector<std::string>*>(terms.alpn));
-  if (config == nullptr || config->certificate.empty()) return {};
-  if (auto problem = use_certificate(context, *config); !problem.empty()) return problem;
+  if (!has_certificate()) return {};
+  if (auto problem = from.use_certificate(context); !problem.empty()) return problem;
   if (terms.verify)
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-  if (config->ca.empty() || !terms.trust_ca) return {};
-  if (terms.verify)
-    SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(config->ca.c_str()));
-  return use_ca(context, *config);
+  if (config_->ca.empty() || !terms.trust_ca) return {};
+  if (terms.verify) from.name_ca(context);
+  return from.use_ca(context);
 }
 
-std::string TlsContexts::fill(const TlsConfig* config) const {
-  const auto verify = config != nullptr && config->verify_incoming;
+std::string TlsContexts::fill(const Credentials& from) const {
+  const auto verify = config_ && config_->verify_incoming;
   // Without `names`: behind these every protocol is, some of them for who has a certificate only.
   const std::pair<ServerTls, Terms> kinds[] = {
       {ServerTls::Tagged, {.verify = verify}},
@@ -176,7 +207,7 @@ std::string TlsContexts::fill(const TlsConfig* config) const {
       {ServerTls::Insecure, {.trust_ca = false}}};
   for (const auto& [kind, terms] : kinds) {
     auto& server = servers_[static_cast<std::size_t>(kind)];
-    if (auto problem = fill_server(server, terms, config); !problem.empty()) return problem;
+    if (auto problem = fill_server(server, terms, from); !problem.empty()) return problem;
   }
   for (std::size_t i = 0; i < listeners_.size(); ++i) {
     if (!listeners_[i]) continue;
@@ -186,17 +217,17 @@ std::string TlsContexts::fill(const TlsConfig* config) const {
         .verify = listener_verify,
         .alpn = alpn.empty() ? nullptr : &alpn,
         .names = names_ != nullptr ? &listener_names_[i] : nullptr};
-    if (auto problem = fill_server(listener_servers_[i], terms, config); !problem.empty())
+    if (auto problem = fill_server(listener_servers_[i], terms, from); !problem.empty())
       return problem;
   }
   for (const bool with_certificate : {false, true}) {
-    if (auto problem = fill_client(with_certificate, config); !problem.empty()) return problem;
+    if (auto problem = fill_client(with_certificate, from); !problem.empty()) return problem;
   }
   return {};
 }
 
 void TlsContexts::fill_without_certificate() const {
-  std::call_once(filled_, [this] { (void)fill(nullptr); }); // no file, no problem
+  std::call_once(filled_, [this] { (void)fill(Credentials{config_}); }); // no file, no problem
 }
 
 boost::system::result<std::shared_ptr<const TlsContexts>, std::string> TlsContexts::load(
@@ -208,23 +239,31 @@ boost::system::result<std::shared_ptr<const TlsContexts>, std::string> TlsContex
       new TlsContexts{std::move(alpn), std::move(listeners), names}};
   if (config != nullptr) {
     std::string problem;
-    std::call_once(contexts->filled_, [&] { problem = contexts->fill(config); });
+    contexts->config_ = *config;
+    std::call_once(
+        contexts->filled_, [&] { problem = contexts->fill(Credentials{contexts->config_}); });
     if (!problem.empty()) return problem;
-    contexts->has_certificate_ = !config->certificate.empty();
-    contexts->verify_outgoing_ = config->verify_outgoing;
-    contexts->offers_native_ = !config->ca.empty() && !config->certificate.empty();
   }
   return std::shared_ptr<const TlsContexts>{contexts};
 }
 
+std::shared_ptr<const TlsContexts>
+TlsContexts::offering(std::vector<std::string> alpn, Listeners listeners) const {
+  const std::shared_ptr<TlsContexts> next{
+      new TlsContexts{std::move(alpn), std::move(listeners), names_}};
+  next->config_ = config_;
+  if (config_) std::call_once(next->filled_, [&] { (void)next->fill(Credentials{config_, this}); });
+  return next;
+}
+
 bool TlsContexts::covers(const std::string& server_name) const {
-  if (!has_certificate_) return false;
+  if (!has_certificate()) return false;
   X509* const own = SSL_CTX_get0_certificate(server(ServerTls::Tagged));
   return X509_check_host(own, server_name.c_str(), server_name.size(), 0, nullptr) == 1;
 }
 
 std::string TlsContexts::outdated(std::time_t now) const {
-  if (!has_certificate_) return {}; // nor are contexts made to find that out
+  if (!has_certificate()) return {}; // nor are contexts made to find that out
   const X509* own = SSL_CTX_get0_certificate(server(ServerTls::Tagged));
   if (own == nullptr) return {};
   const auto said = [](const char* what, const ASN1_TIME* time) {
@@ -242,7 +281,7 @@ std::string TlsContexts::outdated(std::time_t now) const {
 }
 
 std::optional<std::time_t> TlsContexts::end() const {
-  if (!has_certificate_) return std::nullopt;
+  if (!has_certificate()) return std::nullopt;
   const X509* const own = SSL_CTX_get0_certificate(server(ServerTls::Tagged));
   std::tm end{};
   if (ASN1_TIME_to_tm(X509_get0_notAfter(own), &end) != 1) return std::nullopt;
@@ -250,7 +289,7 @@ std::optional<std::time_t> TlsContexts::end() const {
 }
 
 std::string TlsContexts::untrusted() const {
-  if (!verify_outgoing_ || !has_certificate_) return {};
+  if (!has_certificate() || !config_->verify_outgoing) return {};
   SSL_CTX* const own = client(true);
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(own, &chain);
@@ -272,7 +311,7 @@ std::string TlsContexts::untrusted() const {
 
 std::vector<std::string> TlsContexts::names() const {
   std::vector<std::string> names;
-  if (!has_certificate_) return names;
+  if (!has_certificate()) return names;
   const X509* const own = SSL_CTX_get0_certificate(server(ServerTls::Tagged));
   const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> all{
       static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(own, NID_subject_alt_name, nullptr, nullptr)),
@@ -302,16 +341,14 @@ ssl_ctx_st* TlsContexts::client(bool use_certificate) const {
   return clients_[use_certificate ? 1 : 0].get();
 }
 
-std::string TlsContexts::fill_client(bool use_certificate_, const TlsConfig* config) const {
-  auto& slot = clients_[use_certificate_ ? 1 : 0];
+std::string TlsContexts::fill_client(bool use_certificate, const Credentials& from) const {
+  auto& slot = clients_[use_certificate ? 1 : 0];
   slot.reset(new_context(TLS_client_method()));
   SSL_CTX_set_verify(slot.get(), SSL_VERIFY_PEER, nullptr);
-  if (config == nullptr) return {};
-  if (!config->ca.empty()) {
-    if (auto problem = use_ca(slot.get(), *config); !problem.empty()) return problem;
+  if (config_ && !config_->ca.empty()) {
+    if (auto problem = from.use_ca(slot.get()); !problem.empty()) return problem;
   }
-  if (use_certificate_ && !config->certificate.empty()) return use_certificate(slot.get(), *config);
-  return {};
+  return use_certificate && has_certificate() ? from.use_certificate(slot.get()) : std::string{};
 }
 
 TlsContexts::Context
@@ -327,13 +364,8 @@ TlsContexts::new_client(std::string_view trust_roots, bool use_certificate) cons
   }
   ERR_clear_error(); // the end of the text is reported as an error
   if (count == 0) return {};
-  SSL_CTX* own = client(true);
-  if (X509* certificate = SSL_CTX_get0_certificate(own);
-      use_certificate && certificate != nullptr) {
-    STACK_OF(X509)* chain = nullptr;
-    SSL_CTX_get0_chain_certs(own, &chain);
-    SSL_CTX_use_cert_and_key(context.get(), certificate, SSL_CTX_get0_privatekey(own), chain, 1);
-  }
+  if (use_certificate && has_certificate())
+    static_cast<void>(Credentials{config_, this}.use_certificate(context.get()));
   return context;
 }
 

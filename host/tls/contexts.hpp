@@ -59,6 +59,10 @@ public:
       Listeners listeners = {},
       const ServerNames* names = nullptr);
 
+  /// With other names, and with the certificates that these have, whatever their files hold by now.
+  [[nodiscard]] std::shared_ptr<const TlsContexts>
+  offering(std::vector<std::string> alpn, Listeners listeners) const;
+
   ~TlsContexts();
   TlsContexts(const TlsContexts&) = delete;
   TlsContexts& operator=(const TlsContexts&) = delete;
@@ -100,15 +104,22 @@ public:
   [[nodiscard]] std::vector<std::string> names() const;
 
   /// A CA and a certificate are there: only then is native TLS told apart from tags.
-  [[nodiscard]] bool offers_native() const noexcept { return offers_native_; }
+  [[nodiscard]] bool offers_native() const noexcept {
+    return has_certificate() && !config_->ca.empty();
+  }
 
 private:
   TlsContexts(std::vector<std::string> alpn, Listeners listeners, const ServerNames* names);
 
+  [[nodiscard]] bool has_certificate() const noexcept {
+    return config_ && !config_->certificate.empty();
+  }
+
   struct Terms;
-  std::string fill(const TlsConfig* config) const;
-  std::string fill_server(Context& server, const Terms& terms, const TlsConfig* config) const;
-  std::string fill_client(bool use_certificate, const TlsConfig* config) const;
+  class Credentials;
+  std::string fill(const Credentials& from) const;
+  std::string fill_server(Context& server, const Terms& terms, const Credentials& from) const;
+  std::string fill_client(bool use_certificate, const Credentials& from) const;
   void fill_without_certificate() const;
 
   const std::vector<std::string> alpn_;
@@ -121,9 +132,7 @@ private:
   mutable std::vector<Context> listener_servers_;     // parallel to listeners_
   mutable std::vector<ListenerNames> listener_names_; // the same
   mutable Context clients_[2];                        // without, with our certificate
-  bool has_certificate_ = false;
-  bool offers_native_ = false;
-  bool verify_outgoing_ = false;
+  std::optional<TlsConfig> config_;
 };
 
 } // namespace switchyard::host

@@ -99,6 +99,19 @@ TEST_F(Tls, ChoosesTheFirstOfOurNamesThatIsOffered) {
   EXPECT_EQ(server.peer_names(), "server.dc1.consul");
 }
 
+TEST_F(Tls, OffersOtherNamesWithoutReadingAFileAgain) {
+  auto contexts = load();
+  for (const auto& file : {config.ca, config.certificate, config.key})
+    ASSERT_EQ(::unlink(file.c_str()), 0);
+  contexts = contexts->offering({"h2"}, {});
+  const Pair pair;
+  TlsSession server{contexts->server(ServerTls::Native), pair.ends[0], TlsSession::Role::Server};
+  TlsSession client{contexts->client(true), pair.ends[1], TlsSession::Role::Client};
+  client.ask_for("server.dc1.consul", "h2");
+  EXPECT_EQ(shake_hands(server, client), (std::pair{Step::Done, Step::Done}));
+  EXPECT_EQ(server.peer_names(), "server.dc1.consul");
+}
+
 TEST_F(Tls, RefusesAnUnknownAlpnName) {
   const auto contexts = load();
   const Pair pair;
