@@ -6,6 +6,7 @@
 #include <sys/un.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 namespace switchyard::host {
@@ -118,6 +119,13 @@ void check_plugins(const std::vector<PluginConfig>& plugins, std::vector<Problem
         const auto by = " is already claimed by " + other_table + in_line(other->place);
         if (route.tag && route.tag == other->tag) report("tag", std::to_string(*route.tag) + by);
         if (route.alpn && route.alpn == other->alpn) report("alpn", "\"" + *route.alpn + "\"" + by);
+      }
+      for (const auto& other : std::span{plugin.routes}.first(i)) {
+        if (other.protocol != route.protocol) continue;
+        const auto twice =
+            "protocol \"" + route.protocol + "\" has one already" + in_line(other.place);
+        if (route.tag && other.tag) report("tag", twice);
+        if (route.alpn && other.alpn) report("alpn", twice);
       }
       claimed.emplace_back(&route, table);
     }

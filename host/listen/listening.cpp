@@ -41,9 +41,11 @@ const Listening::Listener* Listening::find(const ListenerConfig& wanted) const {
   return found == listeners_.end() ? nullptr : &*found;
 }
 
-bool Listening::has_port(std::uint16_t port) const {
+bool Listening::overlaps(const boost::asio::ip::tcp::endpoint& wanted) const {
   return std::ranges::any_of(listeners_, [&](const Listener& one) {
-    return one.sockets.front()->local_endpoint().port() == port;
+    const auto own = one.sockets.front()->local_endpoint();
+    return own.port() == wanted.port() &&
+           (own == wanted || own.address().is_unspecified() || wanted.address().is_unspecified());
   });
 }
 
@@ -53,10 +55,11 @@ Listening::judge(const Config& config, const Listening& before, const Inherited&
   for (const auto& listener : config.listeners) {
     const auto endpoint = *parse_endpoint(listener.address); // checked with the configuration
     if (!inherited.of(listener).empty()) continue;
-    // Whether others have a port that we listen on ourselves, elsewhere, cannot be told.
-    if (before.find(listener) != nullptr || before.has_port(endpoint.port())) continue;
-    if (const auto taken = Acceptor::try_alone(endpoint))
-      problems.push_back(cannot_listen(config, listener, endpoint, taken));
+    if (before.find(listener) != nullptr) continue;
+    const auto taken = Acceptor::try_alone(endpoint);
+    // Whether others have an address that we have ourselves cannot be told.
+    if (taken == boost::system::errc::address_in_use && before.overlaps(endpoint)) continue;
+    if (taken) problems.push_back(cannot_listen(config, listener, endpoint, taken));
   }
   return problems;
 }

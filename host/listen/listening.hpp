@@ -64,7 +64,7 @@ private:
   };
 
   [[nodiscard]] const Listener* find(const ListenerConfig& wanted) const;
-  [[nodiscard]] bool has_port(std::uint16_t port) const;
+  [[nodiscard]] bool overlaps(const boost::asio::ip::tcp::endpoint& wanted) const;
 
   std::vector<Listener> listeners_;
 };

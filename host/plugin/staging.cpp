@@ -199,6 +199,24 @@ std::string staging_path(const std::string& data_dir) {
   return (fs::absolute(data_dir, ec) / "plugins").lexically_normal().native();
 }
 
+/// The directory above `path`: whoever may rename that can put other bytes in the place of those
+/// that were judged.
+std::optional<Refusal> judge_data_dir(const std::string& path, uid_t owner) {
+  const auto wrong = [&](const std::string& what) {
+    return refuse(StagingUnusable, "", {path, what});
+  };
+
+  struct stat found {};
+
+  if (::stat(fs::path{path}.parent_path().c_str(), &found) != 0)
+    return std::nullopt; // not yet made
+  if (found.st_uid != 0 && found.st_uid != owner)
+    return wrong("data_dir belongs to user " + std::to_string(found.st_uid));
+  if ((found.st_mode & (S_IWOTH | S_ISVTX)) == S_IWOTH)
+    return wrong("anybody may write to data_dir (mode " + octal(found.st_mode) + ")");
+  return std::nullopt;
+}
+
 /// What stands at `path`, which is to be `owner`'s.
 std::optional<Refusal> judge_staging(const std::string& path, uid_t owner) {
   const auto wrong = [&](RefusalCode code, const std::string& what) {
@@ -215,13 +233,7 @@ std::optional<Refusal> judge_staging(const std::string& path, uid_t owner) {
     return wrong(
         StagingForeign, "others than its owner can use it (mode " + octal(found.st_mode) + ")");
   }
-  // Whoever may rename it can put other bytes in the place of those that were judged.
-  if (::stat((path + "/..").c_str(), &found) != 0) return wrong(StagingUnusable, error_text(errno));
-  if (found.st_uid != 0 && found.st_uid != owner)
-    return wrong(StagingUnusable, "data_dir belongs to user " + std::to_string(found.st_uid));
-  if ((found.st_mode & (S_IWOTH | S_ISVTX)) == S_IWOTH)
-    return wrong(
-        StagingUnusable, "anybody may write to data_dir (mode " + octal(found.st_mode) + ")");
+  if (auto refusal = judge_data_dir(path, owner)) return refusal;
   if (!lets_code_run(path)) return refuse(StagingNoExec, "", {path});
   return std::nullopt;
 }
@@ -308,9 +320,10 @@ OrRefusal<void> StagingDirectory::judge(const std::string& data_dir) {
 
   struct stat found {};
 
-  if (::lstat(path.c_str(), &found) != 0 && errno == ENOENT) return {}; // open() will make it
-  const auto user = ::geteuid();
-  if (auto refusal = judge_staging(path, user == 0 ? found.st_uid : user))
+  const bool made = ::lstat(path.c_str(), &found) == 0 || errno != ENOENT; // else open() will
+  if (!made && ::stat(data_dir.c_str(), &found) != 0) return {};
+  const auto user = ::geteuid() == 0 ? found.st_uid : ::geteuid();
+  if (auto refusal = made ? judge_staging(path, user) : judge_data_dir(path, user))
     return *std::move(refusal);
   return {};
 }

@@ -285,6 +285,21 @@ TEST(Parse, RefusesRoutesThatTheOpeningCannotReport) {
   }
 }
 
+TEST(Parse, RefusesTwoTagsForOneProtocol) {
+  constexpr std::string_view kText = R"([plugin.a]
+library = "./a.so"
+[[plugin.a.route]]
+protocol = "a"
+tag = 64
+[[plugin.a.route]]
+protocol = "a"
+tag = 65
+)";
+  EXPECT_EQ(
+      problems_of(with_listener(kText)),
+      "p.toml:6: plugin.a.route[1].tag: protocol \"a\" has one already in line 3\n");
+}
+
 TEST(Parse, RefusesTwoRoutesForOneTagOrAlpn) {
   constexpr std::string_view kText = R"([plugin.a]
 library = "./a.so"

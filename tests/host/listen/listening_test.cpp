@@ -68,6 +68,18 @@ TEST_F(Sockets, ThatSomebodyElseHasAreNamed) {
           ": Address already in use"));
 }
 
+TEST_F(Sockets, OfAnotherAddressAreTriedAlsoWhenThePortIsOurs) {
+  const auto before = bind({listener("a", "127.0.0.1:0")});
+  const auto port = ':' + std::to_string(before.at(0, 0)->local_endpoint().port());
+  const auto other = bind({listener("other", "127.0.0.2" + port)});
+  ASSERT_THAT(problems, IsEmpty());
+  for (const auto* address : {"127.0.0.2", "192.0.2.77"}) {
+    Config next;
+    next.listeners = {listener("a", address + port)};
+    EXPECT_THAT(Listening::judge(next, before, {}), testing::SizeIs(1)) << address;
+  }
+}
+
 TEST(SameSockets, Table) {
   const struct {
     ListenerConfig a, b;

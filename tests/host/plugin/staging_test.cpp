@@ -96,11 +96,12 @@ TEST(Staging, RemovesNothingThatIsNoCopy) {
 
 TEST(Staging, IsNowhereThatAStrangerCouldRenameIt) {
   const Yard yard;
-  ASSERT_TRUE(StagingDirectory::open(yard.data_dir()));
+  std::filesystem::create_directories(yard.data_dir());
   const auto refusal = [&](mode_t mode) {
     EXPECT_EQ(::chmod(yard.data_dir().c_str(), mode), 0);
+    const auto foreseen = StagingDirectory::judge(yard.data_dir());
     const auto directory = StagingDirectory::open(yard.data_dir());
-    EXPECT_EQ(StagingDirectory::judge(yard.data_dir()).has_value(), directory.has_value());
+    EXPECT_EQ(foreseen.has_value(), directory.has_value());
     return directory ? "" : directory.error().text;
   };
   EXPECT_THAT(refusal(0777), testing::HasSubstr("anybody may write to data_dir (mode 0777)"));
