@@ -2,6 +2,7 @@
 
 #include "command_line.hpp"
 #include "project.hpp"
+#include "report.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
@@ -13,6 +14,12 @@
 namespace switchyard::host {
 namespace {
 
+std::string unless_object(const std::string& text) {
+  boost::system::error_code wrong;
+  const auto value = boost::json::parse(text, wrong);
+  return !wrong && value.is_object() ? std::string{} : "takes a JSON object, not " + text;
+}
+
 void add_check(CLI::App& parent, CheckOrder& wanted, std::function<ExitCode()>& carry_out) {
   auto* check = parent.add_subcommand(
       "check", "Put a plugin through what a host would, in processes of their own");
@@ -20,18 +27,18 @@ void add_check(CLI::App& parent, CheckOrder& wanted, std::function<ExitCode()>& 
   check->add_option("--config", wanted.config, "Its configuration, a JSON object")
       ->type_name("JSON")
       ->capture_default_str()
-      ->check([](const std::string& text) {
-        boost::system::error_code wrong;
-        const auto value = boost::json::parse(text, wrong);
-        return !wrong && value.is_object() ? std::string{} : "takes a JSON object, not " + text;
-      });
+      ->check(unless_object);
   check
       ->add_option(
           "--with",
           wanted.with,
           "Another plugin, whose interfaces it requires, and its configuration; may be repeated")
       ->type_name("FILE[=JSON]")
-      ->allow_extra_args(false);
+      ->allow_extra_args(false)
+      ->check([](const std::string& text) {
+        const auto at = text.find("={");
+        return at == text.npos ? std::string{} : unless_object(text.substr(at + 1));
+      });
   check->add_flag("--quick", wanted.quick, "20 swaps and 200 connections, some seconds in all");
   check
       ->add_option(
@@ -97,7 +104,7 @@ int run_author_command_line(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
   }
-  return carry_out();
+  return once_written(carry_out());
 }
 
 } // namespace switchyard::host

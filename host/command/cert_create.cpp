@@ -101,6 +101,8 @@ std::string refuse(const CertificateOrder& order, const std::string& path) {
   if (order.client == "ca" || order.client == "server") {
     return "--client " + order.client + " would take the place of " + order.client + ".pem";
   }
+  if (order.client.ends_with("-key"))
+    return "--client " + order.client + " would take the place of a key";
   for (const auto& file : {path + ".pem", path + "-key.pem"}) {
     if (exists(file) && !order.force) return file + " is already there; --force replaces it";
   }

@@ -11,9 +11,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <functional>
 #include <iostream>
 #include <string>
@@ -355,6 +353,9 @@ void add_cert(CLI::App& app, Order& order) {
   create
       ->add_option("--client", wanted.client, "Make NAME.pem and NAME-key.pem for a client instead")
       ->type_name("NAME");
+  for (const auto* name : {"--dir", "--node", "--dc", "--domain", "--client"}) // an unset variable
+    create->get_option(name)->check(
+        [](const std::string& text) { return text.empty() ? "is empty" : ""; });
   create->add_flag(
       "--force", wanted.force, "Replace a certificate that is already there; never the CA");
   add_json(*create, wanted.output);
@@ -475,10 +476,7 @@ int run_command_line(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
   }
-  const auto code = order.carry_out();
-  if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return code;
-  return report(
-      Output::Text, kFailed, std::string{"the answer cannot be written: "} + std::strerror(errno));
+  return once_written(order.carry_out());
 }
 
 } // namespace switchyard::host

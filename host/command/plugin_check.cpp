@@ -96,7 +96,7 @@ ExitCode check_and_tell(const CheckOrder& order) {
 } // namespace
 
 ExitCode plugin_check(const CheckOrder& order) {
-  const auto code = in_scratch([&] { return check_and_tell(order); });
+  const auto code = in_scratch([&] { return once_written(check_and_tell(order)); });
   return code ? static_cast<ExitCode>(*code) : report(order.output, kFailed, code.error());
 }
 

@@ -148,7 +148,10 @@ make_project(const ProjectOrder& order, const fs::path& templates) {
   const auto from = templates / order.language;
   if (!fs::is_directory(from, ec))
     return from.string() + " is not there: install the whole SDK (package switchyard-dev)";
-  const auto existed = fs::exists(order.folder, ec);
+  // Not by asking first: "missing/../there" is not there until the way to it has been made.
+  const auto existed = !fs::create_directories(order.folder, ec) || !fs::is_empty(order.folder, ec);
+  if (ec && ec != std::errc::file_exists && ec != std::errc::not_a_directory)
+    return order.folder.string() + " cannot be made: " + ec.message();
   if (existed && (!fs::is_directory(order.folder, ec) || !fs::is_empty(order.folder, ec)))
     return order.folder.string() + " is already there: name another folder with --dir";
 

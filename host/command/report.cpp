@@ -4,7 +4,9 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <utility>
 
 namespace switchyard::host {
@@ -54,6 +56,12 @@ json::object to_json(const ConfigError& error) {
         {"text", problem.text}});
   }
   return {{"ok", false}, {"problems", std::move(problems)}};
+}
+
+ExitCode once_written(ExitCode code) {
+  if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return code;
+  return report(
+      Output::Text, kFailed, std::string{"the answer cannot be written: "} + std::strerror(errno));
 }
 
 } // namespace switchyard::host

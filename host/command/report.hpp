@@ -16,6 +16,9 @@ void print(const std::string& text);
 /// Writes `value` to stdout, in one line.
 void print(const boost::json::object& value);
 
+/// `code`, unless standard output has not taken what was printed.
+[[nodiscard]] ExitCode once_written(ExitCode code);
+
 /// Says why a command ends without what was asked for. Returns `code`.
 [[nodiscard]] ExitCode report(Output output, ExitCode code, const std::string& sentence);
 

@@ -77,7 +77,7 @@ class Usage(CommandLine):
 
     def test_what_is_not_understood_is_refused(self):
         for arguments in (
-            "", "srve", "serve --port 1", "plugin", "plugin why", "plugin list extra", "plugin swap", "plugin rollback", "plugin new", "plugin new a --lang go", "plugin new A", "plugin check", "cert", "status --config",
+            "", "srve", "serve --port 1", "plugin", "plugin why", "plugin list extra", "plugin swap", "plugin rollback", "plugin new", "plugin new a --lang go", "plugin new A", "plugin check", "plugin check a --with b={c", "cert", "status --config",
             "cert create --days 0", "cert create --days x", "serve status", "proxy", "proxy x", "peering", "peering read", "peering list x",
             "plugin swap a --canary 0", "plugin swap a --canary 100", "plugin swap a --canary-for 1s", "plugin swap a --canary 5 --canary-for 0s",
             "peering establish x token --wait soon", "peering delete x --wait -1s",
@@ -96,6 +96,14 @@ class Usage(CommandLine):
         self.assertIn('"id": "com.example.hello"', (self.directory / "hello/manifest.json").read_text())
         self.expect(FAILED, "", "switchyard: hello is already there: name another folder with --dir\n",
                     "plugin", "new", "org.example.hello")  # fmt: skip
+
+    def test_a_new_plugin_removes_nothing_that_was_there(self):
+        (self.directory / "precious").mkdir()
+        (kept := self.directory / "precious/README.md").write_text("mine")
+        (link := self.directory / "dangling").symlink_to("nowhere")
+        for folder in "missing/../precious", "dangling":
+            self.assertEqual(self.run_command("plugin", "new", "com.example.hello", "--dir", folder).returncode, FAILED)
+        self.assertEqual((kept.read_text(), link.is_symlink()), ("mine", True))
 
     def test_version(self):
         done = self.run_command("version", "--json")
@@ -304,6 +312,7 @@ class Certificates(CommandLine):
         cases = (
             (["--client", "../x"], """--client takes letters, digits, '-' and '.', not "../x\""""),
             (["--client", "ca"], "--client ca would take the place of ca.pem"),
+            (["--client", "ca-key", "--force"], "--client ca-key would take the place of a key"),
             (["--dc", "a..b"], """--dc takes letters, digits, '-' and '.', not "a..b\""""),
             (["--dir", "none/tls"], "cannot write none/tls/ca-key.pem: No such file or directory"),
         )
@@ -311,6 +320,7 @@ class Certificates(CommandLine):
             with self.subTest(sentence):
                 done = self.run_command("cert", "create", *arguments)
                 self.assertEqual((done.returncode, done.stderr), (FAILED, f"switchyard: {sentence}\n"))
+        self.assertEqual(self.run_command("cert", "create", "--client", "", "--force").returncode, USAGE)
 
     def test_half_an_authority_is_none(self):
         self.create()
