@@ -58,8 +58,12 @@ void end_while_serving(const PluginCheck& trial, const Examined& plugin, CaseRes
     auto served = Served::start(wanted);
     if (!served) return result.find(said_by_host(served.error()));
     const auto open = open_on(*served, plugin);
+    served->wait_for_accepted(open.size(), std::chrono::seconds{5});
     served->signal(end.first);
-    if (end.second != 0) served->signal(end.second);
+    if (end.second != 0) {
+      served->wait_for_drain(std::chrono::seconds{5});
+      served->signal(end.second);
+    }
     judge_end(*served, plugin, end.when, result);
   }
   result.did = "ended twice with " + std::to_string(kOpen) + " connections open on each protocol";

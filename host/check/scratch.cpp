@@ -34,6 +34,8 @@ boost::system::result<int, std::string> in_scratch(const std::function<int()>& w
   auto path = fs::temp_directory_path(error);
   if (!error) path = fs::absolute(path, error);
   auto directory = (path / "switchyard-check-XXXXXX").string();
+  constexpr std::size_t kPathMax = 82; // unix(7) has 107 bytes for a control socket below it
+  if (directory.size() > kPathMax) error = std::make_error_code(std::errc::filename_too_long);
   if (!error && ::mkdtemp(directory.data()) == nullptr) error = {errno, std::generic_category()};
   if (error) return "no temporary directory can be made (TMPDIR says where): " + error.message();
 

@@ -245,6 +245,12 @@ void Served::wait_for_accepted(std::uint64_t count, std::chrono::milliseconds li
   }
 }
 
+void Served::wait_for_drain(std::chrono::milliseconds limit) const {
+  const auto deadline = Clock::now() + limit;
+  while (behind(log(), "stopping signal=").empty() && Clock::now() < deadline)
+    pause();
+}
+
 std::uint64_t Served::connections_left(std::chrono::milliseconds limit) const {
   const auto deadline = Clock::now() + limit;
   for (;;) {
@@ -289,11 +295,14 @@ std::string Served::ended_early() {
 }
 
 std::string Served::verdict(int wait_status) const {
+  const bool stopped = !behind(log(), "listen: stopped").empty();
   if (WIFSIGNALED(wait_status)) {
+    if (stopped && WTERMSIG(wait_status) == SIGINT) return {}; // the second one came too late
     const auto* name = ::sigabbrev_np(WTERMSIG(wait_status));
     return std::string{"it was ended by SIG"} + (name != nullptr ? name : "?") + crash_site();
   }
-  if (WEXITSTATUS(wait_status) == 0) return {};
+  if (WEXITSTATUS(wait_status) == 0)
+    return stopped ? "" : "it was made to exit before it had stopped";
   auto clause = "it ended with exit code " + std::to_string(WEXITSTATUS(wait_status));
   for (const auto& error : errors())
     clause += "; " + error;
@@ -306,7 +315,7 @@ std::string Served::log() const {
 }
 
 std::vector<std::string> Served::retained() const {
-  auto found = behind(log(), "retained reason=\"");
+  auto found = behind(log(), "plugin." + std::string{kUnderTrial} + ": retained reason=\"");
   for (auto& reason : found)
     reason.resize(std::min(reason.size(), reason.rfind('"')));
   return found;

@@ -78,6 +78,9 @@ public:
   /// Waits, at most `limit`, until it has no connection open any more; how many are left.
   [[nodiscard]] std::uint64_t connections_left(std::chrono::milliseconds limit) const;
 
+  /// Waits, at most `limit`, until it has taken a signal: two of a kind before that are one.
+  void wait_for_drain(std::chrono::milliseconds limit) const;
+
   /// Sends SIGTERM or SIGINT.
   void signal(int number) const;
 

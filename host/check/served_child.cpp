@@ -43,7 +43,7 @@ PluginConfig plugin(const std::string& name, std::string_view library, std::stri
 int serve_on_trial() {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   const std::string text{std::istreambuf_iterator<char>{std::cin}, {}};
-  const auto request = json::parse(text);
+  const auto request = json::parse(text, {}, {.allow_invalid_utf8 = true}); // paths are bytes
   if (request.at("parent") != ::getppid()) return EXIT_FAILURE; // it had died before prctl()
 
   Config config;

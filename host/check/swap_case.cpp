@@ -117,7 +117,12 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
 
   const auto counted = done - std::min(done, kWarm);
   const auto after = served->settled(before);
-  if (judge_retained(*served, plugin, result)) return; // which explains the rest
+  if (judge_retained(*served, plugin, result)) { // which explains the rest
+    if (result.verdict != Verdict::Found)
+      result.notes.emplace_back(
+          "what else its swaps leave behind was not judged for that; --isolated has them all");
+    return;
+  }
   if (counted > 0) judge_growth(before, after, counted, "swap", result);
   if (counted >= kGrowthFrom && after.resident > before.resident &&
       (after.resident - before.resident) / counted > kGrowthMax)

@@ -63,7 +63,9 @@ std::optional<std::string> forced(const Served& served, std::string_view words) 
   return std::nullopt;
 }
 
-void judge_timers(const Served& served, CaseResult& result) {
+void judge_forgotten(const Served& served, CaseResult& result) {
+  if (const auto left = forced(served, " open, which w"))
+    result.find("it " + *left + " for it: " + remedy("connection"));
   if (const auto left = forced(served, "running after stop()"))
     result.find("it " + *left + ": " + remedy("timer"));
 }
@@ -122,7 +124,7 @@ void judge_end(
     result.find(when + ", the process did not end well: " + said_by_host(how));
   judge_process(served, when, result);
   judge_retained(served, plugin, result);
-  judge_timers(served, result);
+  judge_forgotten(served, result);
   if (const auto failed = served.failed_drain(); !failed.empty())
     result.find(
         when + ", " + failed +

@@ -35,6 +35,7 @@ FAULTS = {
     "fails_to_drain": ("life", r"^after a life without a connection, drain\(\) failed.*return SY_OK"),
     "logs_why_it_closes": ("swaps", r"^in swap 1, the new generation was refused: .*; the log says: plugin.trial: no table$"),
     "stays_closed": ("swaps", r"^after a swap that had failed, the old generation did not serve again: take_over\(\)"),
+    "exits_in_stop": ("life", r"it was made to exit before it had stopped$"),
     "hangs_in_stop": ("life", r"^its code had to stay in memory: .*stop\(\) did not return within 5 s"),
 }  # fmt: skip
 if not server.SOAK:  # limits that pass while everybody waits
@@ -124,6 +125,7 @@ class BadPlugins(unittest.TestCase):
                 found = findings(report)
                 self.assertIn(case, found)
                 self.assertTrue(any(re.search(sentence, finding) for finding in found[case]), found)
+        self.assertRegex(findings(reports["crashes_on_a_byte"][1])["ends"][0], r"^it left \d+ connections? open, .*abort_all\(\)")
 
     def test_a_request_is_sent_and_a_failed_assertion_told_with_its_place(self):
         file = FAULTY / "faulty_asserts_when_asked.so"

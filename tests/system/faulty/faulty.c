@@ -192,6 +192,8 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
 #if defined(HANGS_IN_STOP)
   for (;;)
     pause();
+#elif defined(EXITS_IN_STOP)
+  _Exit(0);
 #endif
   return SY_OK;
 }
