@@ -97,6 +97,7 @@ struct Instance::State {
   std::string unwell;
   bool lost = false;
   bool retained = false;
+  std::string must_stay;   ///< why a provider may yet read what it has registered; empty: none
   std::uint32_t share = 0; ///< of a Canary
 
   std::optional<StagedFile> file; ///< from Staged on
@@ -268,6 +269,7 @@ struct Instance::State {
   /// From whatever it has reached to Unloaded or Retained; Failed stays Failed.
   void end() {
     if (!code || retained) return;
+    if (!must_stay.empty()) return retain(must_stay);
     if (services) {
       if (const auto reason = end_services()) return retain(*reason);
     }
@@ -449,7 +451,7 @@ OrRefusal<void> Instance::take_registrations(const Instance* before) {
   const auto* had =
       before != nullptr && before->state_->interfaces ? &*before->state_->interfaces : nullptr;
   auto taken = state_->interfaces->take_registrations(had);
-  if (!taken && taken.error().code == CallHung) give_up(taken.error().text); // it may yet be called
+  if (!taken && taken.error().code == CallHung) state_->must_stay = taken.error().text;
   return taken;
 }
 

@@ -128,7 +128,7 @@ public:
 
   /// Exchanges what it has registered with others for what `before` has, in one step of each of
   /// them; null: for nothing. On failure nothing has changed; when a provider hangs in it, this one
-  /// is given up.
+  /// is retained at its end.
   OrRefusal<void> take_registrations(const Instance* before);
 
   /// The way back. What fails on it is logged.

@@ -82,10 +82,7 @@ OrRefusal<void> InstanceInterfaces::take_registrations(const InstanceInterfaces*
         *clause = journal->exchange(giver, after, [&] { return !decided->test_and_set(); });
         return SY_OK;
       });
-  if (!exchanged) {
-    decided->test_and_set();
-    return exchanged;
-  }
+  if (!exchanged) return decided->test_and_set() ? OrRefusal<void>{} : exchanged; // or just in time
   if (*clause) return refuse(NotExchanged, owner_.plugin, {**clause});
   return {};
 }

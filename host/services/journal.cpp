@@ -166,12 +166,16 @@ struct Journal::State {
   exchange_anyhow(const Registrar& at, const Registrations& before, const Registrations& after) {
     std::vector<std::string> refused;
     sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
-    if (exchange(at, before, after, &error) == SY_OK) return refused;
-    for (const auto& registration : before)
-      unbind(*registration, at);
-    for (const auto& registration : after) {
-      if (registration->id == at.id && bind(*registration, at, &error) != SY_OK)
-        refused.push_back(clause(*registration, error));
+    if (exchange(at, before, after, &error) != SY_OK) {
+      for (const auto& registration : before)
+        unbind(*registration, at);
+      for (const auto& registration : after) {
+        if (registration->id == at.id && bind(*registration, at, &error) != SY_OK)
+          refused.push_back(clause(*registration, error));
+      }
+    }
+    for (const auto& registration : after) { // removed while this thread had been given up
+      if (registration->leaving) unbind(*registration, at);
     }
     return refused;
   }
@@ -306,20 +310,14 @@ std::optional<std::string> Journal::exchange(
   sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
   const auto refuses = std::ranges::find_if(
       registrars, [&](const auto& at) { return State::exchange(at, gone, come, &error) != SY_OK; });
-  const bool wanted = still_wanted();
-  if (refuses == registrars.end() && wanted) {
+  if (refuses == registrars.end() && still_wanted()) {
     state_->change_places(before, after);
     return std::nullopt;
-  }
-  if (!wanted) { // their owners may have gone meanwhile
-    const std::lock_guard lock{state_->quiescence.mutex};
-    for (const auto* set : {&gone, &come})
-      state_->abandoned.insert(state_->abandoned.end(), set->begin(), set->end());
   }
   for (auto done = registrars.begin(); done != refuses; ++done) {
     if (state_->has(*done)) static_cast<void>(state_->exchange_anyhow(*done, come, gone));
   }
-  if (!wanted) return "nobody waits for it any more";
+  if (refuses == registrars.end()) return "nobody waits for it any more";
   return "the provider of " + refuses->id + " says: " + std::string{said(error)};
 }
 

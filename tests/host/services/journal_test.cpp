@@ -498,6 +498,18 @@ TEST(Journal, UndoesAnExchangeThatNobodyWaitsForAnyMore) {
   EXPECT_THAT(endpoints.answers(), ElementsAre(Pair("KV.Get", 1)));
 }
 
+TEST(Journal, BindsNothingAgainThatWasRemovedWhileAnExchangeHung) {
+  Journal journal{1s};
+  Endpoints endpoints;
+  const int old = 0;
+  sy_registration* registration = nullptr;
+  ASSERT_THAT(journal.attach(kId, &Endpoints::kTable, &endpoints), IsEmpty());
+  ASSERT_EQ(add(journal, &old, "KV.Get", 1, &registration), SY_OK);
+  const auto too_late = [&] { return !journal.remove_all(&old).empty(); };
+  EXPECT_NE(journal.exchange(&old, &endpoints, too_late), std::nullopt);
+  EXPECT_THAT(endpoints.answers(), IsEmpty());
+}
+
 TEST(Journal, GoesBackOneByOneWhereItCannotInOneStep) {
   Journal journal{1s};
   Endpoints endpoints;
