@@ -276,7 +276,11 @@ private:
           "generation " + std::to_string(request_.plugin.generation) + ' ' + forgotten);
     if (const auto open = instance_services_.connections_forgotten(); open != 0) {
       write_log(
-          SY_LOG_WARN, "closes connections that the plugin has left open: " + std::to_string(open));
+          SY_LOG_WARN,
+          "generation " + std::to_string(request_.plugin.generation) + " left " +
+              std::to_string(open) +
+              (open == 1 ? " connection open, which was closed"
+                         : " connections open, which were closed"));
       instance_services_.close_connections();
       if (!instance_services_.loops_left(limit))
         return fail(&error, SY_TIMED_OUT, "a loop does not return from it");
