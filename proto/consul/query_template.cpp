@@ -79,6 +79,11 @@ std::vector<std::string> matches_of(const RE2* regexp, std::string_view name) {
   return matches;
 }
 
+bool takes_long(const RE2& regexp, std::string_view name) {
+  constexpr std::size_t kStepsMax = 20'000'000; // less than a second
+  return static_cast<std::size_t>(regexp.ProgramSize()) * name.size() > kStepsMax;
+}
+
 } // namespace
 
 bool is_template(const PreparedQuery& query) noexcept {
@@ -86,13 +91,15 @@ bool is_template(const PreparedQuery& query) noexcept {
 }
 
 bool is_costly(const PreparedQuery& query) {
-  constexpr std::size_t kStepsMax = 20'000'000; // less than a second
-  constexpr std::size_t kRegexpMax = 4096;      // RE2 takes 30 KiB for each \pL before it says no
+  constexpr std::size_t kRegexpMax = 4096; // RE2 takes 30 KiB for each \pL before it says no
   if (!is_template(query)) return false;
   if (query.template_options.regexp.size() > kRegexpMax) return true;
   const RE2 regexp{query.template_options.regexp, RE2::Quiet};
-  return regexp.ok() &&
-         static_cast<std::size_t>(regexp.ProgramSize()) * query.name.size() > kStepsMax;
+  return regexp.ok() && takes_long(regexp, query.name);
+}
+
+bool QueryTemplate::is_costly_for(std::string_view name) const {
+  return regexp_ != nullptr && takes_long(*regexp_, name);
 }
 
 boost::system::result<QueryTemplate, NoTemplate>

@@ -36,6 +36,9 @@ public:
   [[nodiscard]] boost::system::result<PreparedQuery, NoTemplate>
   render(std::string_view name, std::string_view segment) const;
 
+  /// True when render() of that name could take seconds.
+  [[nodiscard]] bool is_costly_for(std::string_view name) const;
+
 private:
   explicit QueryTemplate(const PreparedQuery& query) : query_{query} {}
 

@@ -77,6 +77,8 @@ class Agents(unittest.TestCase):
         self.assertIn("too long, all together", write("ingress-gateway", Name="g", Listeners=listeners))
         query = {"Name": "a" * 4000, "Service": {"Service": "w"}, "Template": {"Type": "name_prefix_match", "Regexp": "(?:a?){1000}" * 60}}
         self.assertIn("Regexp is too large", self.speaker.call("PreparedQuery.Apply", pack(HERE | {"Op": "create", "Query": query}))[0])
+        self.ask("PreparedQuery.Apply", {"Op": "create", "Query": query | {"Name": "a"}})
+        self.assertIn("name is too long", self.speaker.call("PreparedQuery.Execute", pack(HERE | {"QueryIDOrName": query["Name"]}))[0])
 
     def test_who_was_lost_is_found_by_its_calls(self):
         """As after a restored archive, or a Consul that has led before."""

@@ -81,7 +81,9 @@ std::optional<consul::PreparedQuery> template_for(const Reader& reader, std::str
 consul::PreparedQuery
 rendered(consul::PreparedQuery query, std::string_view name, std::string_view segment) {
   if (!consul::is_template(query)) return query;
-  auto rendered = compiled(query).render(name, segment);
+  const auto pattern = compiled(query);
+  if (pattern.is_costly_for(name)) throw Refusal{"the name is too long for so large a Regexp"};
+  auto rendered = pattern.render(name, segment);
   if (!rendered) throw Refusal{rendered.error().sentence};
   return *std::move(rendered);
 }
