@@ -80,11 +80,11 @@ void Streams::receive(std::uint32_t stream, std::uint32_t bytes, std::uint32_t m
   unanswered_ += counted;
 }
 
-void Streams::answer(std::uint32_t stream) noexcept {
+void Streams::answer(std::uint32_t stream, std::uint32_t to_come) noexcept {
   if (unanswered_ == 0) return;
   const auto place = find(stream);
   if (place == entries_.end() || place->too_large) return;
-  const auto left = std::min(place->unanswered, place->message_begun);
+  const auto left = std::min(place->unanswered, place->message_begun + to_come);
   unanswered_ -= std::exchange(place->unanswered, left) - left;
 }
 

@@ -41,7 +41,8 @@ public:
 
   /// The server has sent something on `stream`: it has what came before, but for a message that is
   /// not whole.
-  void answer(std::uint32_t stream) noexcept;
+  /// `to_come`: bytes of a frame that receive() has counted and read() has not seen yet.
+  void answer(std::uint32_t stream, std::uint32_t to_come = 0) noexcept;
 
   /// The client has granted `bytes` on `stream`, if it is open; below 0 the server has sent them.
   void change_window(std::uint32_t stream, std::int64_t bytes) noexcept;

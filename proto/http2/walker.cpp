@@ -54,12 +54,8 @@ Passage Walker::walk(std::span<const std::byte> bytes, Time now) {
       if (direction.settings_left > 0) break;
     }
     const auto skipped = std::min<std::size_t>(direction.payload_left, rest.size());
-    if (kSide == Side::Client && data_stream_ != 0 && skipped != 0) {
-      // As it comes: an answer may leave between the header of a frame and megabytes behind it.
+    if (kSide == Side::Client && data_stream_ != 0)
       streams_.read(data_stream_, rest.first(skipped), limits_->message_bytes_max);
-      streams_.receive(
-          data_stream_, static_cast<std::uint32_t>(skipped), limits_->unanswered_bytes_max);
-    }
     rest = rest.subspan(skipped);
     direction.payload_left -= static_cast<std::uint32_t>(skipped);
     if (direction.payload_left > 0) break;
@@ -195,6 +191,7 @@ Walker::Verdict Walker::on_client_frame(const Header& header, Time now) {
 // An end that comes too late crosses with the server's; that one has paid for it.
 Walker::Verdict Walker::on_client_data(const Header& header, Time now) {
   if (const auto error = check_opened(header.stream)) return error;
+  streams_.receive(header.stream, header.length, limits_->unanswered_bytes_max);
   if (header.has(Flag::EndStream)) {
     if (streams_.end(header.stream, Side::Client)) return {};
     return charge(resets_, limits_->resets, Error::ClosedStreamFlood, now);
@@ -267,7 +264,7 @@ Walker::Verdict Walker::on_server_frame(const Header& header, Time now) {
     streams_.change_window(header.stream, -std::int64_t{header.length});
     [[fallthrough]];
   case FrameType::Headers:
-    streams_.answer(header.stream);
+    streams_.answer(header.stream, header.stream == data_stream_ ? client_.payload_left : 0);
     pings_.give(limits_->pings, 1, now);
     window_updates_.give(
         limits_->window_updates, kUpdatesPerFrame + header.length / kBytesPerUpdate, now);

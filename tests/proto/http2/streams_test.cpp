@@ -61,12 +61,11 @@ TEST(Http2Streams, TakeNoMessageForAnsweredThatIsNotWhole) {
   const auto payload = std::as_bytes(std::span{kTwo});
   Streams streams;
   streams.open(1);
+  streams.receive(1, 14, 100);
   streams.read(1, payload.first(13), 255);
-  streams.receive(1, 13, 100);
-  streams.answer(1);
-  EXPECT_EQ(streams.unanswered(), 2u);
+  streams.answer(1, 1);
+  EXPECT_EQ(streams.unanswered(), 3u);
   streams.read(1, payload.last(1), 255);
-  streams.receive(1, 1, 100);
   streams.answer(1);
   EXPECT_EQ(streams.unanswered(), 0u);
 }
