@@ -16,7 +16,7 @@ from process import settles
 from server import BINARY, Server
 
 CLEAR, TLS, ALPN, OUTGOING = 0, 1, 2, 4  # sy_dial_tls
-OK, CANCELLED, REFUSED = 0, -3, -12  # sy_status
+OK, REFUSED = 0, -12  # sy_status
 FORWARDER = 64
 NAME = "server.dc1.consul"
 PLUGINS = {
@@ -143,7 +143,7 @@ class Forwarding(unittest.TestCase):
                 with silent.accept()[0] as peer:
                     self.assertEqual(wire.read_exactly(peer, 1), bytes([wire.TLS]))
                     server.stop()
-                    self.assertEqual(client.end(), (CANCELLED, ""))
+                    self.assertEqual(client.end(), (REFUSED, ""), "it was not sent")
 
 
 @unittest.skipUnless(consul.BINARY, "CONSUL_BINARY names no Consul")
