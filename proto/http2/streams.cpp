@@ -62,6 +62,7 @@ void Streams::read(
       payload = payload.subspan(1);
       if (++prefix < kPrefixSize) continue;
       too_large = left > message_max;
+      if (too_large) return; // for good, however what follows is split
     }
     const auto part = std::min<std::size_t>(left, payload.size());
     payload = payload.subspan(part);
