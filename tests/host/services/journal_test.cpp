@@ -483,13 +483,18 @@ TEST(Journal, BearsAProviderThatComesBackLate) {
   EXPECT_EQ(journal.running(this), 0U);
 }
 
-TEST(Journal, UndoesAnExchangeThatNobodyWaitsForAnyMore) {
+/// One registrar, and two generations of a registrant.
+struct JournalExchange : testing::Test {
+  JournalExchange() { EXPECT_THAT(journal.attach(kId, &Endpoints::kTable, &endpoints), IsEmpty()); }
+
   Journal journal{1s};
   Endpoints endpoints;
   const int old = 0;
   const int fresh = 0;
   sy_registration* registration = nullptr;
-  ASSERT_THAT(journal.attach(kId, &Endpoints::kTable, &endpoints), IsEmpty());
+};
+
+TEST_F(JournalExchange, UndoesAnExchangeThatNobodyWaitsForAnyMore) {
   ASSERT_EQ(add(journal, &old, "KV.Get", 1, &registration), SY_OK);
   journal.keep_aside(&fresh);
   ASSERT_EQ(add(journal, &fresh, "KV.Get", 2, &registration), SY_OK);
@@ -498,25 +503,14 @@ TEST(Journal, UndoesAnExchangeThatNobodyWaitsForAnyMore) {
   EXPECT_THAT(endpoints.answers(), ElementsAre(Pair("KV.Get", 1)));
 }
 
-TEST(Journal, BindsNothingAgainThatWasRemovedWhileAnExchangeHung) {
-  Journal journal{1s};
-  Endpoints endpoints;
-  const int old = 0;
-  sy_registration* registration = nullptr;
-  ASSERT_THAT(journal.attach(kId, &Endpoints::kTable, &endpoints), IsEmpty());
+TEST_F(JournalExchange, BindsNothingAgainThatWasRemovedWhileAnExchangeHung) {
   ASSERT_EQ(add(journal, &old, "KV.Get", 1, &registration), SY_OK);
   const auto too_late = [&] { return !journal.remove_all(&old).empty(); };
-  EXPECT_NE(journal.exchange(&old, &endpoints, too_late), std::nullopt);
+  EXPECT_NE(journal.exchange(&old, &fresh, too_late), std::nullopt);
   EXPECT_THAT(endpoints.answers(), IsEmpty());
 }
 
-TEST(Journal, GoesBackOneByOneWhereItCannotInOneStep) {
-  Journal journal{1s};
-  Endpoints endpoints;
-  const int old = 0;
-  const int fresh = 0;
-  sy_registration* registration = nullptr;
-  ASSERT_THAT(journal.attach(kId, &Endpoints::kTable, &endpoints), IsEmpty());
+TEST_F(JournalExchange, GoesBackOneByOneWhereItCannotInOneStep) {
   ASSERT_EQ(add(journal, &fresh, "KV.Get", 2, &registration), SY_OK);
   journal.keep_aside(&old);
   for (const auto* key : {"bad", "KV.Get"})
