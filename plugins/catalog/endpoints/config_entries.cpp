@@ -126,7 +126,8 @@ void propose(
   const auto head = consul::decode_config_entry_head(request.entry.bytes);
   const auto* entry = request.op == "delete" ? nullptr : &request.entry;
   if (head && discovery_chains::is_costly(*machine->snapshot(), request.kind, head->name, entry))
-    throw Refusal{"the discovery chains that this change touches are too long, all together"};
+    throw Refusal{"the discovery chains that this change touches are too long, all together: give "
+                  "them fewer listeners, routes or datacenters to fail over to"};
   request.datacenter = server.config().datacenter;
   std::vector<std::byte> command{static_cast<std::byte>(CommandType::ConfigEntry)};
   consul::encode_config_entry(request, command);
