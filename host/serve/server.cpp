@@ -29,8 +29,8 @@ namespace {
 // Bounds what the last connections of the accept queue may take before the drain begins.
 constexpr int kLastRounds = 1'000;
 
-// How long a client that has connected may take for its first byte when the server is replaced, and
-// how often that is looked at.
+// How long a client that has connected may take for its first byte when the server is replaced, or
+// for the rest of its handshake when it ends, and how often that is looked at.
 constexpr std::chrono::milliseconds kFirstWordsMax{1'000};
 constexpr std::chrono::milliseconds kFirstWordsPoll{2};
 
