@@ -354,8 +354,7 @@ void Call::has_read(bool) {
   received(context, SY_OK, Contents{message}.bytes());
 }
 
-/// gRPC would hold a second request, and all behind it, for as long as the answers go on; and with
-/// each of those the walker takes what has come for read.
+/// gRPC would hold a second request, and all behind it, for as long as the answers go on.
 void Call::has_read_more(bool) {
   if (const Message more{std::exchange(request_, nullptr)}) {
     grpc_call_cancel_with_status(

@@ -25,6 +25,10 @@ constexpr std::uint32_t ended(Side side) {
   return side == Side::Client ? kClientEnded : kServerEnded;
 }
 
+constexpr std::int32_t saturated(std::int64_t bytes) {
+  return static_cast<std::int32_t>(std::clamp<std::int64_t>(bytes, INT32_MIN, INT32_MAX));
+}
+
 } // namespace
 
 void Streams::open(std::uint32_t stream) {
@@ -55,7 +59,7 @@ void Streams::read(
     std::uint32_t stream, std::span<const std::byte> payload, std::uint32_t message_max) noexcept {
   const auto place = find(stream);
   if (place == entries_.end() || place->too_large) return;
-  auto& [_, unanswered, left, begun, prefix, too_large, window] = *place;
+  auto& [_, unanswered, left, begun, prefix, too_large, window, untaken] = *place;
   while (!payload.empty()) {
     if (prefix < kPrefixSize) {
       left = prefix == 0 ? 0 : left << 8 | std::to_integer<std::uint32_t>(payload[0]);
@@ -75,17 +79,24 @@ void Streams::read(
 void Streams::receive(std::uint32_t stream, std::uint32_t bytes, std::uint32_t most) noexcept {
   const auto place = find(stream);
   if (place == entries_.end()) return;
+  place->untaken = saturated(std::int64_t{place->untaken} + bytes);
   if (place->too_large) most = UINT32_MAX;
   const auto counted = std::min(bytes, most - std::min(most, place->unanswered));
   place->unanswered += counted;
   unanswered_ += counted;
 }
 
+void Streams::take(std::uint32_t stream, std::uint32_t bytes) noexcept {
+  if (const auto place = find(stream); place != entries_.end())
+    place->untaken = saturated(std::int64_t{place->untaken} - bytes);
+}
+
 void Streams::answer(std::uint32_t stream, std::uint32_t to_come) noexcept {
   if (unanswered_ == 0) return;
   const auto place = find(stream);
   if (place == entries_.end() || place->too_large) return;
-  const auto left = std::min(place->unanswered, place->message_begun + to_come);
+  const auto untaken = static_cast<std::uint32_t>(std::max(place->untaken, 0));
+  const auto left = std::min(place->unanswered, std::max(place->message_begun + to_come, untaken));
   unanswered_ -= std::exchange(place->unanswered, left) - left;
 }
 

@@ -13,7 +13,7 @@ namespace switchyard::http2 {
 enum class Side : std::uint8_t { Client, Server };
 
 /// Which streams are open, which side may still send on them, how much the client has sent that the
-/// server has not answered, and how much the server may send: 28 bytes a stream. Knows nothing of
+/// server has not answered, and how much the server may send: 32 bytes a stream. Knows nothing of
 /// idle and closed streams.
 /// Only ids that a client may use: odd ones.
 class Streams {
@@ -39,8 +39,12 @@ public:
   /// The client has sent `bytes` of payload on `stream`, if it is open. Of one stream `most` count.
   void receive(std::uint32_t stream, std::uint32_t bytes, std::uint32_t most) noexcept;
 
-  /// The server has sent something on `stream`: it has what came before, but for a message that is
-  /// not whole.
+  /// The server has given `bytes` of window back on `stream`, if it is open: gRPC does that for
+  /// what a service has read.
+  void take(std::uint32_t stream, std::uint32_t bytes) noexcept;
+
+  /// The server has sent something on `stream`: it has dealt with what came before, but for a
+  /// message that is not whole and what it has not taken.
   /// `to_come`: bytes of a frame that receive() has counted and read() has not seen yet.
   void answer(std::uint32_t stream, std::uint32_t to_come = 0) noexcept;
 
@@ -50,7 +54,7 @@ public:
   /// How many have stalled (Window::look), where a window begins at `initial` bytes.
   [[nodiscard]] std::size_t look_at_windows(std::uint32_t initial) noexcept;
 
-  /// What has come on all of them since the server last sent something there.
+  /// What has come on all of them, and no answer() has cleared.
   [[nodiscard]] std::size_t unanswered() const noexcept { return unanswered_; }
 
   [[nodiscard]] std::size_t count() const noexcept { return entries_.size(); }
@@ -64,6 +68,7 @@ private:
     std::uint8_t prefix = 0;         ///< bytes of it that have come
     bool too_large = false;          ///< a message was, which the server holds until it is whole
     Window window{};
+    std::int32_t untaken = 0; ///< below 0 while the server asks for more than has come
   };
 
   using Entries = std::vector<Entry>;

@@ -65,8 +65,8 @@ Passage Walker::walk(std::span<const std::byte> bytes, Time now) {
     const auto header = decode_header(rest.first<kHeaderSize>());
     const auto is_goaway = header.type == FrameType::GoAway && header.length >= kGoAwaySize;
     if (is_goaway && rest.size() < kHeaderSize + kGoAwaySize) break;
-    const auto is_grant = kSide == Side::Client && header.type == FrameType::WindowUpdate &&
-                          header.length == kWindowUpdateSize;
+    const auto is_grant =
+        header.type == FrameType::WindowUpdate && header.length == kWindowUpdateSize;
     if (is_grant && rest.size() < kHeaderSize + kWindowUpdateSize) break;
     passage.error =
         kSide == Side::Client ? on_client_frame(header, now) : on_server_frame(header, now);
@@ -75,7 +75,10 @@ Passage Walker::walk(std::span<const std::byte> bytes, Time now) {
       direction.gone_away = ErrorCode{boost::endian::load_big_u32(octets(rest) + kGoAwayCodeAt)};
     }
     if (is_grant)
-      grant(header.stream, boost::endian::load_big_u32(octets(rest) + kHeaderSize) & kIncrement);
+      grant(
+          kSide,
+          header.stream,
+          boost::endian::load_big_u32(octets(rest) + kHeaderSize) & kIncrement);
     direction.payload_left = header.length;
     rest = rest.subspan(kHeaderSize);
   }
@@ -110,8 +113,12 @@ std::optional<Error> Walker::look_at_windows() noexcept {
   return {};
 }
 
-void Walker::grant(std::uint32_t stream, std::uint32_t bytes) noexcept {
-  stream == 0 ? window_.change(bytes) : streams_.change_window(stream, bytes);
+void Walker::grant(Side side, std::uint32_t stream, std::uint32_t bytes) noexcept {
+  if (side == Side::Client) {
+    stream == 0 ? window_.change(bytes) : streams_.change_window(stream, bytes);
+  } else if (stream != 0) {
+    streams_.take(stream, bytes);
+  }
 }
 
 // Whole settings only: what is left of one is held back.

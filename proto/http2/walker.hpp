@@ -34,7 +34,7 @@ inline constexpr std::size_t kHeldMax = kPreface.size() - 1;
 /// server that is no match for a hostile one. Follows frame boundaries, streams and the server's
 /// settings; counts what costs the server more than the client. Does not decode HPACK and looks at
 /// no payload but that of SETTINGS, WINDOW_UPDATE and GOAWAY and the lengths of a client's
-/// messages. Allocates nothing but 28 bytes a stream that is open.
+/// messages. Allocates nothing but 32 bytes a stream that is open.
 ///
 /// The verdict and the bytes passed on depend on the bytes and on the order of calls, not on how
 /// the bytes are split. Not thread-safe, never blocks, never reads a clock; a time is nanoseconds
@@ -63,7 +63,8 @@ public:
   [[nodiscard]] std::size_t open_streams() const noexcept { return streams_.count(); }
 
   /// Bytes of payload that the client has sent on open streams since the server last sent something
-  /// there: what the server may hold of messages that nobody has dealt with.
+  /// there, or for which it has given no window back: what the server may hold of messages that
+  /// nobody has dealt with.
   [[nodiscard]] std::size_t unanswered() const noexcept { return streams_.unanswered(); }
 
   /// True while so many streams are open that look_at_windows() could find too many.
@@ -101,7 +102,7 @@ private:
   template <Side>
   Passage walk(std::span<const std::byte> bytes, Time now);
   std::size_t read_settings(Side side, std::span<const std::byte> bytes) noexcept;
-  void grant(std::uint32_t stream, std::uint32_t bytes) noexcept;
+  void grant(Side side, std::uint32_t stream, std::uint32_t bytes) noexcept;
 
   Verdict on_client_frame(const Header& header, Time now);
   Verdict on_client_data(const Header& header, Time now);

@@ -262,34 +262,6 @@ class Held(Attack):
         self.assert_cut(goaway)
         self.account()
 
-    def watch_with(self, client, stream, behind):
-        """Has its first answer leave only when `behind` has followed the request."""
-        client.send(opened(stream, call_headers("/grpc.health.v1.Health/Watch")))
-        client.send_data(stream, message(b""))
-        for at in range(0, len(behind), 15_000):
-            client.send_data(stream, behind[at : at + 15_000])
-        client.send(frame(WINDOW_UPDATE, 0, stream, (1000).to_bytes(4, "big")))
-
-    def test_messages_without_an_end_behind_one_that_is_answered(self):
-        client = self.attacker(settings(id4=0))
-        client.settle()
-        with contextlib.suppress(Closed):
-            for stream in range(1, 2 * 1000, 2):
-                self.watch_with(client, stream, b"\0" + MIB.to_bytes(4, "big") + bytes(60_000))
-                while (got := client.read()).kind != DATA:
-                    if got.kind == PING and not got.flags & ACK:
-                        client.send(frame(PING, ACK, 0, got.payload))
-        self.assert_cut()
-        self.account()
-
-    def test_whole_messages_that_nobody_will_read(self):
-        client = self.attacker(settings(id4=0))
-        client.settle()
-        self.watch_with(client, 1, message(bytes(1000)) * 50)
-        while not ((got := client.read()).stream == 1 and (got.kind == RST_STREAM or got.flags & END_STREAM)):
-            pass
-        self.account()
-
     def test_a_message_of_a_gibibyte(self):
         """gRPC refuses it, but not before all of it has come."""
         client = self.attacker()
@@ -325,6 +297,65 @@ class Held(Attack):
         self.assert_holds_little()
         timed_out = lambda: self.server.status()["connections"]["closed"]["timed_out"]  # noqa: E731
         self.assertTrue(settles(lambda: timed_out() > 0), "still open long after write_timeout")
+        self.account()
+
+
+class HeldBehindAnswers(Attack):
+    WRITE_TIMEOUT = "10m"  # nobody is cut for its windows
+
+    def ask_with(self, client, stream, behind, method="/grpc.health.v1.Health/Watch"):
+        """Has its first answer leave only when `behind` has followed the request."""
+        client.send(opened(stream, call_headers(method)))
+        client.send_data(stream, message(b""))
+        for at in range(0, len(behind), 15_000):
+            client.send_data(stream, behind[at : at + 15_000])
+        client.send(frame(WINDOW_UPDATE, 0, stream, (1000).to_bytes(4, "big")))
+
+    def assert_cut_though_answered(self, *asked):
+        client = self.attacker(settings(id4=0))
+        client.settle()
+        client.send(frame(WINDOW_UPDATE, 0, 0, MIB.to_bytes(4, "big")))
+        with contextlib.suppress(Closed):
+            for stream in range(1, 2 * 1000, 2):
+                self.ask_with(client, stream, *asked)
+                while (got := client.read()).kind != DATA or got.stream != stream:
+                    if got.kind == PING and not got.flags & ACK:
+                        client.send(frame(PING, ACK, 0, got.payload))
+        self.assert_cut()
+        self.account()
+
+    def test_messages_without_an_end_behind_one_that_is_answered(self):
+        self.assert_cut_though_answered(b"\0" + MIB.to_bytes(4, "big") + bytes(60_000))
+
+    def test_whole_messages_that_wait_on_a_stream_which_answers(self):
+        host = b"\x0a\xe8\x07" + b"h" * 1000  # which the answer says again, and so fills the window
+        self.assert_cut_though_answered(message(host) * 60, "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")
+
+    def test_requests_that_were_read_count_no_more(self):
+        """Twice `message_memory` in all, on calls that stay open."""
+        client = self.attacker(settings(id4=MIB))
+        client.settle()
+        client.send(frame(WINDOW_UPDATE, 0, 0, (128 * MIB).to_bytes(4, "big")))
+        said = message(b"\x0a\x80\x7d" + bytes(16_000))
+        for stream in range(1, 2 * 1000, 2):
+            client.send(opened(stream, CHAT))
+            for _ in range(4):
+                client.send_data(stream, said)
+            heard = 0
+            while heard < 4 * 16_000:
+                if (got := client.read()).kind == DATA and got.stream == stream:
+                    heard += len(got.payload)
+                elif got.kind == PING and not got.flags & ACK:
+                    client.send(frame(PING, ACK, 0, got.payload))
+        self.assertEqual(self.cuts(), 0)
+        self.account()
+
+    def test_whole_messages_that_nobody_will_read(self):
+        client = self.attacker(settings(id4=0))
+        client.settle()
+        self.ask_with(client, 1, message(bytes(1000)) * 50)
+        while not ((got := client.read()).stream == 1 and (got.kind == RST_STREAM or got.flags & END_STREAM)):
+            pass
         self.account()
 
 

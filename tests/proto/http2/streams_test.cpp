@@ -43,6 +43,7 @@ TEST(Http2Streams, CountWhatIsUnanswered) {
   streams.receive(1, 60, 100);
   streams.receive(3, 7, 100);
   streams.receive(5, 7, 100); // idle
+  streams.take(1, 120);
   EXPECT_EQ(streams.unanswered(), 107u);
   streams.answer(1);
   streams.answer(1);
@@ -62,10 +63,26 @@ TEST(Http2Streams, TakeNoMessageForAnsweredThatIsNotWhole) {
   Streams streams;
   streams.open(1);
   streams.receive(1, 14, 100);
+  streams.take(1, 14);
   streams.read(1, payload.first(13), 255);
   streams.answer(1, 1);
   EXPECT_EQ(streams.unanswered(), 3u);
   streams.read(1, payload.last(1), 255);
+  streams.answer(1);
+  EXPECT_EQ(streams.unanswered(), 0u);
+}
+
+TEST(Http2Streams, TakeNothingForAnsweredThatTheServerHasNotRead) {
+  Streams streams;
+  streams.open(1);
+  streams.take(1, 5); // as gRPC asks for a prefix
+  streams.receive(1, 60, 100);
+  streams.take(1, 15);
+  streams.take(3, 40); // idle
+  streams.answer(1);
+  EXPECT_EQ(streams.unanswered(), 40u);
+  streams.take(1, 45);
+  EXPECT_EQ(streams.unanswered(), 40u);
   streams.answer(1);
   EXPECT_EQ(streams.unanswered(), 0u);
 }
