@@ -29,9 +29,7 @@ ClientSession::ClientSession(Loop& loop, sy_connection* connection, ClientPool& 
 }
 
 ClientSession::~ClientSession() {
-  retired_ = true;
   pool_.retire(*this);
-  loop().deadlines.disarm(unused_);
   --loop().count.client_sessions;
   const auto status = loop().draining() ? SY_CANCELLED : SY_CLOSED;
   for (auto& stream : streams_) {
@@ -130,14 +128,14 @@ void ClientSession::on_data(std::uint32_t id, std::span<const std::byte> bytes) 
   session().consumed(id, bytes.size());
   auto* stream = find(id);
   if (stream == nullptr) return; // given up already
-  if (!stream->invocation) return discard(*stream, SY_INVALID);
+  if (!stream->invocation) return discard(*stream);
 
   if (!stream->answer.empty()) {
     stream->answer.insert(stream->answer.end(), bytes.begin(), bytes.end());
     bytes = stream->answer;
   }
   const auto answer = read_answer(*stream, bytes);
-  if (!answer) return discard(*stream, SY_INVALID);
+  if (!answer) return discard(*stream);
   if (*answer) return take_answer(*stream, **answer, bytes.size());
   if (stream->answer.empty()) stream->answer.assign(bytes.begin(), bytes.end());
 }
@@ -159,7 +157,7 @@ ClientSession::read_answer(Stream& stream, std::span<const std::byte> bytes) con
 
 /// A stream on which all is well is used again; after an error text the server may have closed it.
 void ClientSession::take_answer(Stream& stream, const Answer& answer, std::size_t received) {
-  if (answer.seq != stream.seq) return discard(stream, SY_INVALID);
+  if (answer.seq != stream.seq) return discard(stream);
 
   const auto whole = std::move(stream.answer); // `answer` points into it
   sy_netrpc_invocation::Pointer invocation;
@@ -187,15 +185,11 @@ void ClientSession::on_finish(std::uint32_t id) {
   auto* stream = find(id);
   if (stream == nullptr) return;
   session().finish(id);
-  if (const auto invocation = forget(*stream)) invocation->finish(SY_CLOSED);
-  rest_if_unused();
+  lose(*stream, SY_CLOSED);
 }
 
 void ClientSession::on_reset(std::uint32_t id) {
-  auto* stream = find(id);
-  if (stream == nullptr) return;
-  if (const auto invocation = forget(*stream)) invocation->finish(SY_CLOSED);
-  rest_if_unused();
+  if (auto* stream = find(id)) lose(*stream, SY_CLOSED);
 }
 
 void ClientSession::on_writable(std::uint32_t id) {
@@ -229,8 +223,13 @@ sy_netrpc_invocation::Pointer ClientSession::forget(Stream& stream) {
   return invocation;
 }
 
-void ClientSession::discard(Stream& stream, sy_status status) {
+/// What has come on it is no answer to its call.
+void ClientSession::discard(Stream& stream) {
   session().reset(stream.id);
+  lose(stream, SY_INVALID);
+}
+
+void ClientSession::lose(Stream& stream, sy_status status) {
   if (const auto invocation = forget(stream)) invocation->finish(status);
   rest_if_unused();
 }

@@ -68,7 +68,8 @@ private:
   [[nodiscard]] boost::system::result<std::optional<Answer>>
   read_answer(Stream& stream, std::span<const std::byte> bytes) const;
   void take_answer(Stream& stream, const Answer& answer, std::size_t received);
-  void discard(Stream& stream, sy_status status);
+  void discard(Stream& stream);
+  void lose(Stream& stream, sy_status status);
   [[nodiscard]] Stream* find(std::uint32_t id);
   [[nodiscard]] sy_netrpc_invocation::Pointer forget(Stream& stream);
   void retire();

@@ -34,8 +34,6 @@ Connection::Connection(Loop& loop, sy_connection* connection)
 }
 
 Connection::~Connection() {
-  loop_.deadlines.disarm(overdue_);
-  loop_.deadlines.disarm(pause_);
   if (connection_ != nullptr)
     connection_->api->close(connection_, end_.value_or(SY_CLOSE_INTERNAL));
   loop_.count.publish();

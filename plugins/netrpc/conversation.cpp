@@ -304,14 +304,12 @@ void Conversation::close_cut() {
 
 void Conversation::release_incoming() {
   if (!incoming_) return;
-  loop_.deadlines.disarm(incoming_->overdue);
   owner_.hold(-static_cast<std::ptrdiff_t>(incoming_->bytes.size() - incoming_->begin), 0);
   incoming_.reset();
 }
 
 void Conversation::release_outgoing() {
   if (!outgoing_) return;
-  loop_.deadlines.disarm(outgoing_->overdue);
   owner_.hold(0, -static_cast<std::ptrdiff_t>(outgoing_->bytes.size() - outgoing_->begin));
   outgoing_.reset();
 }

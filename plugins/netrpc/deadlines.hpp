@@ -9,10 +9,10 @@
 
 namespace switchyard::netrpc {
 
-/// Something that happens at a time unless it is called off. Lives in what it is about; must not be
-/// armed when it is destroyed.
+/// Something that happens at a time unless it is called off. Lives in what it is about, and is
+/// called off with that.
 class Deadline : public boost::intrusive::set_base_hook<
-                     boost::intrusive::link_mode<boost::intrusive::safe_link>> {
+                     boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
 public:
   using Fire = void (*)(void* context);
 

@@ -34,7 +34,6 @@ MultiConnection::MultiConnection(
 }
 
 MultiConnection::~MultiConnection() {
-  loop().deadlines.disarm(farewell_);
   for (auto& stream : streams_)
     end_conversation(stream);
   --loop().count.sessions;
@@ -42,7 +41,7 @@ MultiConnection::~MultiConnection() {
 
 void MultiConnection::receive_end() {
   if (conversations_ > 0) return finish(SY_CLOSE_PEER_GONE);
-  finish(draining_ ? SY_CLOSE_DRAINED : SY_CLOSE_FINISHED);
+  finish(leaving_ == Leaving::No ? SY_CLOSE_FINISHED : SY_CLOSE_DRAINED);
 }
 
 // A stream that the peer has opened before it hears of the end is served, and so is a request in
@@ -66,13 +65,13 @@ std::optional<std::vector<std::byte>> MultiConnection::at_rest() {
 }
 
 void MultiConnection::drain_without_heir() {
-  if (prolonged_) end_farewell();
+  if (leaving_ == Leaving::Prolonged) end_farewell();
 }
 
 // hashicorp/yamux answers a ping before what another thread of its client was about to send: a
 // stream, or the request in it, may still come.
 void MultiConnection::on_farewell_heard() {
-  if (draining_ || ending()) return;
+  if (leaving_ != Leaving::No || ending()) return;
   drain_streams();
   loop().deadlines.arm_after(farewell_, Conversation::kLate);
 }
@@ -84,17 +83,19 @@ void MultiConnection::farewell_over(void* self) {
 }
 
 void MultiConnection::drain_streams() {
-  draining_ = true;
+  leaving_ = Leaving::Known;
   for_each_conversation(
       [](Conversation& conversation) { conversation.drain(Conversation::Reuse::Possible); });
 }
 
 void MultiConnection::end_farewell() {
-  if (!draining_) drain_streams();
-  if (has_heir() && !std::exchange(prolonged_, true))
+  if (leaving_ == Leaving::No) drain_streams();
+  if (has_heir() && leaving_ == Leaving::Known) {
+    leaving_ = Leaving::Prolonged;
     return loop().deadlines.arm_after(farewell_, loop().config.request_timeout);
+  }
   give_heir_up();
-  left_ = true;
+  leaving_ = Leaving::Left;
   for_each_conversation([](Conversation& conversation) { conversation.end_when_idle(); });
   finish_if_drained();
 }
@@ -243,9 +244,10 @@ void MultiConnection::forget(std::uint32_t id) {
 void MultiConnection::begin_conversation(Stream& stream) {
   stream.conversation =
       std::make_unique<Conversation>(loop(), *this, stream.id, Audience::Authenticated);
-  if (draining_)
-    stream.conversation->drain(left_ ? Conversation::Reuse::No : Conversation::Reuse::Possible);
-  if (left_ && !farewell_.armed()) // or one that stays silent would last for all of the drain
+  const auto left = leaving_ == Leaving::Left;
+  if (leaving_ != Leaving::No)
+    stream.conversation->drain(left ? Conversation::Reuse::No : Conversation::Reuse::Possible);
+  if (left && !farewell_.armed()) // or one that stays silent would last for all of the drain
     loop().deadlines.arm_after(farewell_, Conversation::kLate);
   ++conversations_;
   ++loop().count.streams;
@@ -259,7 +261,7 @@ void MultiConnection::end_conversation(Stream& stream) {
 }
 
 void MultiConnection::finish_if_drained() {
-  if (left_ && conversations_ == 0) finish(SY_CLOSE_DRAINED);
+  if (leaving_ == Leaving::Left && conversations_ == 0) finish(SY_CLOSE_DRAINED);
 }
 
 } // namespace switchyard::netrpc

@@ -15,6 +15,14 @@ public:
       Loop& loop, sy_connection* connection, std::span<const yamux::RestingStream> open);
 
 private:
+  /// How far a drain has come; in this order.
+  enum class Leaving : std::uint8_t {
+    No,
+    Known,     ///< the peer knows: a stream is used no second time
+    Prolonged, ///< the farewell is over, but it may still come to rest
+    Left,      ///< what the peer sent before it knew is here
+  };
+
   /// A stream of the session; one whose conversation is over waits for the peer to finish it too.
   struct Stream {
     std::uint32_t id;
@@ -83,10 +91,8 @@ private:
   std::vector<Stream> streams_; ///< ascending ids; the same as the session's
   std::uint32_t conversations_ = 0;
   ReadPace pace_;
-  Deadline farewell_;      ///< of the peer's answer to it, then of what it sent before
-  bool draining_ = false;  ///< the peer knows: a stream is used no second time
-  bool prolonged_ = false; ///< the farewell is over, but it may still come to rest
-  bool left_ = false;      ///< what the peer sent before it knew is here
+  Deadline farewell_; ///< of the peer's answer to it, then of what it sent before
+  Leaving leaving_ = Leaving::No;
   bool held_back_ = false; ///< a conversation was told not to begin
   std::ptrdiff_t held_input_ = 0;
   std::ptrdiff_t held_output_ = 0;

@@ -21,7 +21,6 @@ SingleConnection::SingleConnection(Loop& loop, sy_connection* connection, Audien
 }
 
 SingleConnection::~SingleConnection() {
-  loop().deadlines.disarm(late_);
   --loop().count.streams;
 }
 

@@ -23,10 +23,6 @@ YamuxConnection::YamuxConnection(Loop& loop, sy_connection* connection, yamux::R
   loop.deadlines.arm(keep_alive_, session_.deadline());
 }
 
-YamuxConnection::~YamuxConnection() {
-  loop().deadlines.disarm(keep_alive_);
-}
-
 void YamuxConnection::expect_answer() {
   const auto before = session_.deadline(); // keep_alive_ fires no later, and then looks again
   session_.expect(loop().deadlines.now());

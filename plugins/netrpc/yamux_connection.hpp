@@ -12,7 +12,7 @@ public:
   YamuxConnection(Loop& loop, sy_connection* connection, yamux::Role role);
 
 protected:
-  ~YamuxConnection() override;
+  ~YamuxConnection() override = default;
 
   [[nodiscard]] yamux::Session& session() noexcept { return session_; }
 
