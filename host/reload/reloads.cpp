@@ -65,17 +65,8 @@ struct Reloads::State {
   std::shared_ptr<Reload> current{};
   std::shared_ptr<const int> wanted = std::make_shared<const int>(0); ///< null: the server ends
 
-  /// Sees one generation of `plugin` out.
   void depart(Generations& plugin, Instance& generation) const {
-    host::depart(
-        around.plugins.context,
-        generation,
-        around.plugins.config.limits,
-        wanted,
-        [&plugin, &generation, &plugins = around.plugins.plugins] {
-          plugin.forget(generation);
-          plugins.sweep();
-        });
+    host::depart(around.plugins, plugin, generation, wanted);
   }
 };
 

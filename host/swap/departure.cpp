@@ -1,4 +1,5 @@
-#include <host/plugin/instance.hpp>
+#include <host/plugin/generations.hpp>
+#include <host/plugin/plugin_set.hpp>
 #include <host/swap/departure.hpp>
 
 #include <boost/asio/post.hpp>
@@ -110,13 +111,19 @@ private:
 } // namespace
 
 void depart(
-    const std::shared_ptr<net::io_context>& context,
+    const SwapSurroundings& around,
+    Generations& plugin,
     Instance& generation,
-    const Limits& limits,
     std::weak_ptr<const void> wanted,
-    std::function<void()> gone) {
-  std::make_shared<Departure>(*context, generation, limits, std::move(wanted), std::move(gone))
-      ->begin(context);
+    std::function<void()> stopped) {
+  auto gone = [&plugins = around.plugins, &plugin, &generation, stopped = std::move(stopped)] {
+    stopped();
+    plugin.forget(generation);
+    plugins.sweep();
+  };
+  std::make_shared<Departure>(
+      *around.context, generation, around.config.limits, std::move(wanted), std::move(gone))
+      ->begin(around.context);
 }
 
 } // namespace switchyard::host

@@ -510,11 +510,9 @@ void Swaps::State::restart_users(
 }
 
 void Swaps::State::depart(Generations& plugin, Instance& generation) {
-  const auto gone = [this, &plugin, &generation] {
+  host::depart(around, plugin, generation, wanted, [this, &plugin, &generation] {
     note_forced(plugin, generation);
-    plugin.forget(generation);
-  };
-  host::depart(around.context, generation, around.config.limits, wanted, gone);
+  });
 }
 
 /// What had to be done for `generation` goes into the outcome of the last swap.

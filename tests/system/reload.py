@@ -131,6 +131,13 @@ class Follows(Reload):
         self.reload(server)
         self.pings(server.address)
 
+    def test_a_plugin_that_goes_while_a_swapped_generation_drains(self):
+        server = self.start(plugins={**NETRPC, **swapped("hang_in_drain")}, limits={"drain_timeout": "2s"}, swap={"window": "100ms"})
+        command("plugin", "swap", "swapped", version("swapped_good"), "--socket", server.socket)
+        self.write(server, plugins=NETRPC)
+        command("reload", "--keep", "--or-later", "--socket", server.socket)
+        self.assertTrue(settles(lambda: set(self.plugins(server)) == {"netrpc"}))
+
     def test_another_configuration_of_a_plugin(self):
         server = self.start()
         with wire.dial(server.address) as old:
