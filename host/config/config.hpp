@@ -121,6 +121,11 @@ struct Config {
   std::vector<ListenerConfig> listeners;
   std::vector<PluginConfig> plugins;
   std::map<std::string, std::uint32_t, std::less<>> lines; ///< of every key, "limits.spin"
+
+  /// "plugins.toml:12"
+  [[nodiscard]] std::string at(Place place) const {
+    return file + ':' + std::to_string(place.line);
+  }
 };
 
 } // namespace switchyard::host

@@ -14,7 +14,7 @@ constexpr std::size_t kLinesMax = 64;
 
 void ControlReply::say(boost::json::object line) const {
   BOOST_ASSERT(line.contains("phase") && !state_->ended);
-  if (state_->abandoned || state_->lines.size() >= kLinesMax) return;
+  if (state_->lines.size() >= kLinesMax) return;
   state_->lines.push_back(std::move(line));
   if (state_->news) state_->news();
 }

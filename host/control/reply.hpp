@@ -39,7 +39,6 @@ private:
   struct State {
     std::deque<boost::json::object> lines; ///< not yet fetched
     bool ended = false;                    ///< the last of `lines` is the answer
-    bool abandoned = false;                ///< nobody will fetch any more
     std::function<void()> news;            ///< called after each line
   };
 

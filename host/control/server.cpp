@@ -118,7 +118,6 @@ ControlServer::Client::next_line(std::shared_ptr<Client> client, ControlReply re
     co_await client->news.async_wait(kResult);
     if (!state.lines.empty() || !has_gone(client->socket.native_handle())) continue;
     state.news = nullptr; // a plugin may never answer, and there are few places
-    state.abandoned = true;
     co_return std::pair{json::object{}, true};
   }
   state.news = nullptr;
@@ -190,7 +189,6 @@ ControlServer::State::converse(std::shared_ptr<State> state, std::shared_ptr<Cli
     const auto [failed, size] =
         co_await net::async_write(client->socket, net::buffer(line), kResult);
     client->lift_limit();
-    reply.state_->abandoned = static_cast<bool>(failed);
     if (failed) co_return;
   }
 }

@@ -99,7 +99,7 @@ public:
       if (told == nullptr) leave(EXIT_FAILURE);
       const auto outcome = carry_out(*told);
       tell_metrics(); // those of init() before the generation that it follows takes them along
-      answer(outcome);
+      tell(outcome);
       if (told->function == Function::Stop) return;
     }
   }
@@ -127,7 +127,7 @@ private:
     }
   }
 
-  void answer(const Answer& said) {
+  void tell(const Message& said) {
     while (control_.send(said) == Channel::Sent::Later) {
       pollfd writable{control_.descriptor(), POLLOUT, 0};
       ::poll(&writable, 1, -1);
@@ -238,16 +238,9 @@ private:
     instance_services_.draining = true;
     instance_services_.cancel_dials();
     return make("drain()", [&] {
-      const auto done = [](void* context) { static_cast<Process*>(context)->tell_drained(); };
+      const auto done = [](void* context) { static_cast<Process*>(context)->tell(Drained{}); };
       return api_->drain(instance_, deadline, done, this);
     });
-  }
-
-  void tell_drained() {
-    while (control_.send(Drained{}) == Channel::Sent::Later) {
-      pollfd writable{control_.descriptor(), POLLOUT, 0};
-      ::poll(&writable, 1, -1);
-    }
   }
 
   sy_status abort_all() {
@@ -256,6 +249,11 @@ private:
       api_->abort_all(instance_);
       return SY_OK;
     });
+  }
+
+  void warn(const std::string& clause) {
+    write_log(
+        SY_LOG_WARN, "generation " + std::to_string(request_.plugin.generation) + ' ' + clause);
   }
 
   sy_status stop(sy_error& error) {
@@ -270,18 +268,9 @@ private:
     const auto status = make("stop()", [&] { return api_->stop(instance_, &error); });
     const auto forgotten = instance_services_.stopped(limit);
     if (status != SY_OK) return status;
-    if (!forgotten.empty())
-      write_log(
-          SY_LOG_WARN,
-          "generation " + std::to_string(request_.plugin.generation) + ' ' + forgotten);
-    if (const auto open = instance_services_.connections_forgotten(); open != 0) {
-      write_log(
-          SY_LOG_WARN,
-          "generation " + std::to_string(request_.plugin.generation) + " left " +
-              std::to_string(open) +
-              (open == 1 ? " connection open, which was closed"
-                         : " connections open, which were closed"));
-      instance_services_.close_connections();
+    if (!forgotten.empty()) warn(forgotten);
+    if (const auto closed = instance_services_.close_forgotten(); !closed.empty()) {
+      warn(closed);
       if (!instance_services_.loops_left(limit))
         return fail(&error, SY_TIMED_OUT, "a loop does not return from it");
     }

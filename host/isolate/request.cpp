@@ -4,6 +4,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
+#include <boost/json/value_to.hpp>
 
 #include <limits>
 
@@ -22,18 +23,12 @@ class Fields {
 public:
   explicit Fields(const json::object& object) : object_{object} {}
 
-  void read(std::string_view key, std::string& into) {
+  template <class Value>
+  void read(std::string_view key, Value& into) {
     const auto* value = object_.if_contains(key);
-    const auto* text = value == nullptr ? nullptr : value->if_string();
-    if (text != nullptr) into.assign(text->data(), text->size());
-    good_ &= text != nullptr;
-  }
-
-  void read(std::string_view key, bool& into) {
-    const auto* value = object_.if_contains(key);
-    const auto* flag = value == nullptr ? nullptr : value->if_bool();
-    if (flag != nullptr) into = *flag;
-    good_ &= flag != nullptr;
+    auto got = json::try_value_to<Value>(value == nullptr ? json::value{} : *value);
+    if (got) into = *std::move(got);
+    good_ &= got.has_value();
   }
 
   template <class Number>
@@ -54,17 +49,6 @@ public:
     read(key, us, kLongestUs);
     into = std::chrono::duration_cast<std::chrono::duration<Rep, Period>>(
         std::chrono::microseconds{us});
-  }
-
-  void read(std::string_view key, std::vector<std::string>& into) {
-    const auto* value = object_.if_contains(key);
-    const auto* all = value == nullptr ? nullptr : value->if_array();
-    good_ &= all != nullptr;
-    if (all == nullptr) return;
-    for (const auto& each : *all) {
-      good_ &= each.is_string();
-      if (each.is_string()) into.emplace_back(each.get_string());
-    }
   }
 
   [[nodiscard]] bool good() const noexcept { return good_; }

@@ -15,16 +15,16 @@ std::string cannot_listen(
     const ListenerConfig& listener,
     const net::ip::tcp::endpoint& endpoint,
     const boost::system::error_code& why) {
-  return config.file + ":" + std::to_string(listener.place.line) + ": listener '" + listener.name +
-         "' cannot listen on " + to_string(endpoint) + ": " + why.message();
+  return config.at(listener.place) + ": listener '" + listener.name + "' cannot listen on " +
+         to_string(endpoint) + ": " + why.message();
 }
 
 /// Those that no loop would have are not accepted from.
 std::string too_many(
     const Config& config, const ListenerConfig& listener, std::size_t sockets, std::size_t loops) {
-  return config.file + ":" + std::to_string(listener.place.line) + ": listener '" + listener.name +
-         "' is given " + std::to_string(sockets) + " sockets by LISTEN_FDS and has " +
-         std::to_string(loops) + " loops: leave some out of the socket unit, or raise host.loops";
+  return config.at(listener.place) + ": listener '" + listener.name + "' is given " +
+         std::to_string(sockets) + " sockets by LISTEN_FDS and has " + std::to_string(loops) +
+         " loops: leave some out of the socket unit, or raise host.loops";
 }
 
 } // namespace

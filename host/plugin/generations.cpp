@@ -12,6 +12,11 @@ Generations::Generations(const PluginEnvironment& environment, const PluginConfi
       config_{config},
       serving_{std::make_unique<Instance>(environment, PluginOrigin{config})} {}
 
+bool Generations::in_use() const noexcept {
+  const auto state = serving_->state();
+  return state == PluginState::Serving || (state == PluginState::Quiesced && candidate_);
+}
+
 void Generations::each(const std::function<void(Instance& generation)>& visit) const {
   for (const auto* generation : {&serving_, &candidate_, &warm_}) {
     if (*generation) visit(**generation);
@@ -58,8 +63,9 @@ void Generations::dismiss() {
 
 void Generations::promote() {
   BOOST_ASSERT(candidate_ && !warm_);
+  const auto replaces = in_use();
   auto before = std::exchange(serving_, std::move(candidate_));
-  if (before->state() == PluginState::Serving || before->state() == PluginState::Quiesced) {
+  if (replaces) {
     before->stand_aside();
     warm_ = std::move(before);
   } else {

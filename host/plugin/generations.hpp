@@ -23,6 +23,9 @@ public:
   /// The one that routes lead to; a plugin that was refused at the start has one, too.
   [[nodiscard]] Instance& serving() const noexcept { return *serving_; }
 
+  /// Whether that one serves, or has let go only to hand over to the candidate.
+  [[nodiscard]] bool in_use() const noexcept;
+
   /// The one that is being brought up; null outside of a swap.
   [[nodiscard]] Instance* candidate() const noexcept { return candidate_.get(); }
 

@@ -109,9 +109,7 @@ struct Instance::State {
   std::optional<InstanceInterfaces> interfaces;
   std::shared_ptr<DrainEnd> drain_end; ///< from Draining on
 
-  [[nodiscard]] std::string place() const {
-    return around.config.file + ':' + std::to_string(config.place.line);
-  }
+  [[nodiscard]] std::string place() const { return around.config.at(config.place); }
 
   [[nodiscard]] std::string settings() const {
     return config.config.empty() ? "{}" : config.config;
@@ -147,8 +145,7 @@ struct Instance::State {
   /// What a process of its own keeps it from.
   [[nodiscard]] std::optional<Refusal> not_isolated(const Manifest& manifest) const {
     if (config.isolation == Isolation::None) return std::nullopt;
-    const auto line = config.isolation_place.line;
-    const auto at = around.config.file + ':' + std::to_string(line);
+    const auto at = around.config.at(config.isolation_place);
     if (!manifest.requires_.empty())
       return refuse(IsolatedRequires, config.name, {manifest.requires_[0].interface, at});
     if (!manifest.provides.empty())
@@ -195,13 +192,14 @@ struct Instance::State {
   std::optional<std::string> end_instance() {
     if (const auto stopped = plugin->stop(); !stopped) return stopped.error().text;
     const auto forgotten = services->stopped(std::chrono::steady_clock::now() + limit);
-    const auto closed = close_connections(); // or they would lead to what is freed now
+    const auto closed = services->close_forgotten(); // or they would lead to what is freed now
+    if (!closed.empty()) force(closed);
     if (!loops_left()) return "a loop does not return from it";
     const auto left = services->callbacks_left(std::chrono::steady_clock::now() + limit);
     if (!left.empty()) return left + " left";
     if (!forgotten.empty()) force(forgotten);
     if (const auto destroyed = plugin->destroy(); !destroyed) return destroyed.error().text;
-    if (closed) services->free_connections();
+    if (!closed.empty()) services->free_connections();
     return std::nullopt;
   }
 
@@ -227,18 +225,6 @@ struct Instance::State {
   /// Who tells the end of the last connection may still be in the plugin.
   [[nodiscard]] bool loops_left() const {
     return services->loops_left(std::chrono::steady_clock::now() + limit);
-  }
-
-  /// Those that it has forgotten; whether there were any.
-  bool close_connections() {
-    const auto open = services->connections_forgotten();
-    if (open == 0) return false;
-    services->close_connections();
-    force(
-        "left " + std::to_string(open) +
-        (open == 1 ? " connection open, which was closed"
-                   : " connections open, which were closed"));
-    return true;
   }
 
   /// Or its clients would wait for answers that it cannot give any more.

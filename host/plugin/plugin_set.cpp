@@ -65,13 +65,8 @@ struct PluginSet::State {
   /// The manifests of those that serve; null for the others.
   [[nodiscard]] std::vector<const Manifest*> manifests_in_use() const {
     std::vector<const Manifest*> all;
-    for (const auto& plugin : plugins) {
-      const auto& instance = plugin->serving();
-      const auto followed = // soon
-          instance.state() == PluginState::Quiesced && plugin->candidate() != nullptr;
-      const auto in_use = instance.state() == PluginState::Serving || followed;
-      all.push_back(in_use ? instance.manifest() : nullptr);
-    }
+    for (const auto& plugin : plugins)
+      all.push_back(plugin->in_use() ? plugin->serving().manifest() : nullptr);
     return all;
   }
 

@@ -3,6 +3,8 @@
 #include <host/reload/difference.hpp>
 #include <proto/settings/duration.hpp>
 
+#include <boost/algorithm/string/join.hpp>
+
 #include <algorithm>
 #include <tuple>
 
@@ -22,10 +24,7 @@ std::string text(bool flag) {
 }
 
 std::string text(const std::vector<std::string>& all) {
-  std::string text;
-  for (const auto& one : all)
-    text += (text.empty() ? "" : ", ") + one;
-  return text;
+  return boost::join(all, ", ");
 }
 
 std::vector<Setting> settings(const Config& config) {

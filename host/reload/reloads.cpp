@@ -14,6 +14,7 @@
 #include <host/swap/swaps.hpp>
 #include <host/swap/trial.hpp>
 
+#include <boost/algorithm/string/join.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/json/array.hpp>
 
@@ -33,10 +34,7 @@ using Clock = std::chrono::steady_clock;
 namespace {
 
 std::string joined(const std::vector<std::string>& sentences) {
-  std::string all;
-  for (const auto& sentence : sentences)
-    all += (all.empty() ? "" : "\n") + sentence;
-  return all;
+  return boost::join(sentences, "\n");
 }
 
 json::object to_json(const Change& change) {
@@ -138,7 +136,7 @@ private:
 
   [[nodiscard]] Fault at(const PluginConfig& wanted, const OrRefusal<void>& done) const {
     if (done) return std::nullopt;
-    return next_.file + ':' + std::to_string(wanted.place.line) + ": " + done.error().text;
+    return next_.at(wanted.place) + ": " + done.error().text;
   }
 
   Change& change_of(const std::string& plugin) {
@@ -257,7 +255,7 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
           plugin.name + "\" takes \"" + wanted->library + '"');
     } else if (swapped_ == Swapped::Ask) {
       asked.push_back(
-          next_.file + ':' + std::to_string(wanted->place.line) + ": plugin." + plugin.name +
+          next_.at(wanted->place) + ": plugin." + plugin.name +
           ": plugin swap has put another version (sha256 " + sha256.substr(0, 16) +
           "…) in the place of \"" + wanted->library +
           "\": reload with --keep to keep it, or with --discard to take what the file says");
@@ -272,7 +270,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   if (changed && known != nullptr && only_keys_differ(*known, wanted)) {
     const auto why = why_untrusted(wanted);
     if (why.empty()) return std::nullopt;
-    return next_.file + ':' + std::to_string(wanted.place.line) + ": " + why;
+    return next_.at(wanted.place) + ": " + why;
   }
   if (!changed) {
     const auto& serving = known->serving();
@@ -352,7 +350,7 @@ std::string Reloads::Reload::why_untrusted(PluginConfig wanted) const {
 }
 
 std::string Reloads::Reload::refusal_of_file(const PluginConfig& wanted) const {
-  const auto place = next_.file + ':' + std::to_string(wanted.place.line);
+  const auto place = next_.at(wanted.place);
   return refusal_of({wanted.name, source_of(next_.host, wanted), place}, wanted);
 }
 

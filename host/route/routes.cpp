@@ -8,11 +8,6 @@ namespace {
 
 using enum RefusalCode;
 
-/// "plugins.toml:12"
-std::string at(const Config& config, Place place) {
-  return config.file + ':' + std::to_string(place.line);
-}
-
 template <class Named>
 std::string listed(const std::vector<Named>& all, std::string Named::*name) {
   std::string text;
@@ -42,7 +37,7 @@ routes_of(const Config& config, std::size_t number, const Manifest& manifest) {
       return refuse(
           RouteUnknown,
           plugin.name,
-          {at(config, override.place),
+          {config.at(override.place),
            override.protocol,
            listed(manifest.protocols, &Protocol::name)});
     }
@@ -55,7 +50,7 @@ routes_of(const Config& config, std::size_t number, const Manifest& manifest) {
       return refuse(
           TagReserved,
           plugin.name,
-          {route.protocol, std::to_string(*route.tag), at(config, route.place)});
+          {route.protocol, std::to_string(*route.tag), config.at(route.place)});
     }
   }
   return routes;
@@ -80,10 +75,10 @@ taken(const Config& config, const std::vector<Route>& routes, const std::vector<
           config.plugins[route.plugin].name,
           {what,
            route.protocol,
-           at(config, route.place),
+           config.at(route.place),
            other.protocol,
            config.plugins[other.plugin].name,
-           at(config, other.place)});
+           config.at(other.place)});
     }
   }
   return std::nullopt;
@@ -170,7 +165,7 @@ Routing make_routes(const Config& config, std::span<const Manifest* const> manif
          refuse(
              ListenerUnknown,
              "",
-             {at(config, listener.place),
+             {config.at(listener.place),
               listener.name,
               listener.protocol,
               listed(all, &Route::protocol) + others}),

@@ -194,20 +194,19 @@ std::vector<std::string> Server::judge(
         std::ranges::count(next.plugins, plugin, &PluginConfig::name) == 0)
       continue;
     problems.push_back(
-        next.file + ':' + std::to_string(next.tls->place.line) + ": tls.certificate: is one for " +
-        name + ", a name of plugin " + plugin + ": leave that name to one of the two");
+        next.at(next.tls->place) + ": tls.certificate: is one for " + name + ", a name of plugin " +
+        plugin + ": leave that name to one of the two");
   }
   if (const auto now = std::time(nullptr); !made->tls->outdated(now).empty()) {
     // One that is outdated already is not to keep anybody from changing something else.
     auto& where = in_use_.tls->outdated(now).empty() ? problems : warnings;
-    where.push_back(
-        next.file + ':' + std::to_string(next.tls->place.line) + ": " + made->tls->outdated(now));
+    where.push_back(next.at(next.tls->place) + ": " + made->tls->outdated(now));
   }
   const auto dials_tls = [](const Config& of) { return of.tls && of.tls->verify_outgoing; };
   if (const auto untrusted = made->tls->untrusted(); !untrusted.empty()) {
     // It would cut a server off from its cluster, and only when a connection is next made.
     auto& where = dials_tls(config_) && in_use_.tls->untrusted().empty() ? problems : warnings;
-    where.push_back(next.file + ':' + std::to_string(next.tls->place.line) + ": " + untrusted);
+    where.push_back(next.at(next.tls->place) + ": " + untrusted);
   }
   for (const auto& name : in_use_.tls->names()) {
     if (made->tls->covers(name)) continue;

@@ -98,21 +98,23 @@ void InstanceServices::cancel_dials() noexcept {
   if (dials != 0 && loops.cancel_dials != nullptr) loops.cancel_dials(*this);
 }
 
-std::uint64_t InstanceServices::connections_forgotten() {
+std::string InstanceServices::close_forgotten() {
   const auto deadline = std::chrono::steady_clock::now() + kHearsayMargin;
   std::unique_lock lock{shared.ends.mutex};
   shared.ends.wait_until(lock, deadline, [&] { return connections == 0; });
-  return connections;
+  lock.unlock();
+  const auto open = connections.load();
+  if (open == 0) return {};
+  if (loops.close_connections != nullptr) loops.close_connections(*this);
+  return "left " + std::to_string(open) +
+         (open == 1 ? " connection open, which was closed"
+                    : " connections open, which were closed");
 }
 
 bool InstanceServices::loops_left(std::chrono::steady_clock::time_point deadline) {
   if (loops.begin_turns != nullptr) loops.begin_turns(*this);
   std::unique_lock lock{shared.ends.mutex};
   return shared.ends.wait_until(lock, deadline, [&] { return turns == 0; });
-}
-
-void InstanceServices::close_connections() noexcept {
-  if (loops.close_connections != nullptr) loops.close_connections(*this);
 }
 
 void InstanceServices::free_connections() noexcept {

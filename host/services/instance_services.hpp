@@ -70,9 +70,10 @@ struct InstanceServices {
   /// Waits for the end of every dial, at most until `deadline`.
   [[nodiscard]] bool dials_ended(std::chrono::steady_clock::time_point deadline);
 
-  /// How many connections it has left open, once it has stopped. Waits a moment for those that it
-  /// had as descriptors: of their end the host hears later.
-  [[nodiscard]] std::uint64_t connections_forgotten();
+  /// Begins to close the connections that it has left open, once it has stopped; its timers and its
+  /// destroy() may still use them, in vain. A clause about them; empty when there is none. Waits a
+  /// moment for those that it had as descriptors: of their end the host hears later.
+  [[nodiscard]] std::string close_forgotten();
 
   /// Its stop() has returned: → Stopped. A clause about timers that it has forgotten, for which it
   /// waits for a turn of the loops, at most until `deadline`; empty when there is none.
@@ -90,11 +91,7 @@ struct InstanceServices {
   /// does not return from there. Before it has stopped, or afterwards.
   [[nodiscard]] bool loops_left(std::chrono::steady_clock::time_point deadline);
 
-  /// Begins to close the connections that it has left open, once it has stopped. Its timers and its
-  /// destroy() may still use them, in vain. Any thread.
-  void close_connections() noexcept;
-
-  /// Begins to free these, once it has been destroyed. Any thread.
+  /// Begins to free what close_forgotten() has closed, once it has been destroyed. Any thread.
   void free_connections() noexcept;
 
   /// Begins to end the connections of one that is given up, once `draining` is set. It hears

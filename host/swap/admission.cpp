@@ -1,16 +1,11 @@
 #include <host/swap/admission.hpp>
 
+#include <boost/algorithm/string/join.hpp>
+
 namespace switchyard::host {
 namespace {
 
 using enum RefusalCode;
-
-std::string listed(const std::vector<std::string>& all) {
-  std::string text;
-  for (const auto& one : all)
-    text += (text.empty() ? "" : ", ") + one;
-  return text;
-}
 
 } // namespace
 
@@ -42,7 +37,9 @@ std::optional<Refusal> not_now(
     return refuse(
         GenerationsMax,
         plugin.name,
-        {std::to_string(plugin.live), std::to_string(limits.generations), listed(leaving)});
+        {std::to_string(plugin.live),
+         std::to_string(limits.generations),
+         boost::join(leaving, ", ")});
   }
   return std::nullopt;
 }

@@ -79,7 +79,7 @@ OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin
   auto& before = plugin.serving();
   auto& fresh = *plugin.candidate();
   const auto serves = before.state() == PluginState::Serving;
-  const auto replaces = serves || before.state() == PluginState::Quiesced;
+  const auto replaces = plugin.in_use();
 
   EdgesHeld edges{around.services.interfaces, users_of(plugin, around.plugins, OnSwap::DrainFirst)};
   const auto deadline = Interfaces::Clock::now() + around.config.limits.control_timeout;
@@ -114,14 +114,14 @@ void change_hands_back(const SwapSurroundings& around, Generations& plugin) {
 }
 
 OrRefusal<std::chrono::microseconds> flip(const SwapSurroundings& around, Generations& plugin) {
-  const auto replaces = plugin.serving().state() == PluginState::Serving;
+  const auto can_be_undone = plugin.serving().state() == PluginState::Serving;
   const auto took = switch_over(around, plugin);
   if (!took) return took;
 
   auto& fresh = plugin.serving();
   fresh.announce();
   const auto stuck = around.follow_plugins();
-  if (!stuck || !replaces) return took;
+  if (!stuck || !can_be_undone) return took;
 
   change_hands_back(around, plugin);
   static_cast<void>(reroute(around)); // the stuck loop finds the old routes when it goes on

@@ -10,12 +10,8 @@ std::vector<InterfaceUser> users_of(const Generations& provider, const PluginSet
   std::vector<InterfaceUser> found;
   if (provided == nullptr) return found;
   for (const auto& plugin : plugins.plugins()) {
-    const auto& serving = plugin->serving();
-    const auto handed_over =
-        serving.state() == PluginState::Quiesced && plugin->candidate() != nullptr;
-    if (plugin.get() == &provider || (serving.state() != PluginState::Serving && !handed_over))
-      continue;
-    for (const auto& required : serving.manifest()->requires_) {
+    if (plugin.get() == &provider || !plugin->in_use()) continue;
+    for (const auto& required : plugin->serving().manifest()->requires_) {
       if (!provides(*provided, required.interface)) continue;
       found.push_back({plugin.get(), required.interface, required.optional, required.on_swap});
     }

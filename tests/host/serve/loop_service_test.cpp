@@ -154,7 +154,7 @@ TEST_F(LoopService, ClosesWhatAPluginHasForgotten) {
     EXPECT_EQ(connection->api->detach(connection, &descriptor), SY_OK);
   });
   plugin.services().phase = ServicePhase::Stopped;
-  plugin.services().close_connections();
+  EXPECT_EQ(plugin.services().close_forgotten(), "left 2 connections open, which were closed");
   char byte = 0;
   EXPECT_EQ(::read(forgotten[1], &byte, 1), 0);
   EXPECT_EQ(::read(handed_out[1], &byte, 1), 0);
