@@ -14,8 +14,9 @@ boost::json::object followers_of(Node& node) {
   if (!followers) return {{"error", "this server does not lead"}};
   boost::json::array all;
   for (const auto& [id, match, answers, trouble] : *followers) {
-    all.push_back(boost::json::object{
-        {"id", id}, {"match", match}, {"answers", answers}, {"trouble", trouble}});
+    boost::json::object follower{{"id", id}, {"match", match}, {"trouble", trouble}};
+    if (answers) follower["answers"] = *answers;
+    all.push_back(std::move(follower));
   }
   return {{"followers", std::move(all)}};
 }

@@ -35,6 +35,7 @@ void Core::receive(RequestId request, const AppendEntriesRequest& message, Time 
 
   // Only what the request has proved to be the leader's; behind it may be a stale tail.
   const auto proved = previous + message.entries.size();
+  if (proved >= commit_) contradicted_since_.reset();
   const auto commit = std::min(message.commit_index, proved);
   if (commit > commit_) advance_commit(commit, now);
 
@@ -53,6 +54,7 @@ bool Core::contradicts(std::uint64_t index, std::uint64_t term) const {
 }
 
 void Core::refuse_contradiction(RequestId request, std::uint64_t index) {
+  if (!contradicted_since_) contradicted_since_ = last_contact_;
   violated(request, "committed entry " + std::to_string(index) + " contradicted");
 }
 

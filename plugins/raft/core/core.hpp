@@ -128,6 +128,12 @@ public:
   /// When a leader was last heard, or a vote given; before both, when the core was made.
   [[nodiscard]] Time last_contact() const noexcept { return last_contact_; }
 
+  /// The last_contact() when a leader began to contradict what is committed here; nothing once one
+  /// agrees with all of that. Its heartbeats say nothing of it.
+  [[nodiscard]] std::optional<Time> contradicted_since() const noexcept {
+    return contradicted_since_;
+  }
+
   /// Puts the last_contact() of the core before this one in the place of when this was made.
   void inherit_last_contact(Time contact) noexcept { last_contact_ = contact; }
 
@@ -310,6 +316,7 @@ private:
   std::string leader_address_;
   std::uint64_t followed_ = 0; ///< the last term in which another has led here, since the start
   Time last_contact_;
+  std::optional<Time> contradicted_since_;
   Time election_due_;
   std::uint64_t commit_;
   std::uint64_t applied_; ///< what the driver was told to apply

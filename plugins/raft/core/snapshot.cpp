@@ -97,6 +97,7 @@ void Core::install(RequestId request, const SnapshotMeta& meta) {
   configurations_.rebase({meta.configuration_index, meta.configuration}, kept);
   snapshot_ = meta;
   commit_ = meta.index;
+  contradicted_since_.reset();
   configurations_.commit(commit_);
   applied_ = meta.index;
 

@@ -458,6 +458,12 @@ void Node::health() {
   if (disk_stands_still()) throw Failure{SY_TIMED_OUT, kDiskStandsStill};
   if (!machine_error_.empty()) throw Failure{SY_INTERNAL, machine_error_};
   if (!snapshot_error_.empty()) throw Failure{SY_INTERNAL, snapshot_error_};
+  if (core_ && core_->role() != Role::Leader && core_->contradicted_since()) {
+    throw Failure{
+        SY_INTERNAL,
+        "the leader contradicts what is committed here, so this state is not the cluster's: remove "
+        "this server, empty its data directories, and add it again"};
+  }
 }
 
 } // namespace switchyard::raft

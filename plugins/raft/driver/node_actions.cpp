@@ -130,6 +130,11 @@ void Node::carry_out(Send& action, Effects&) {
 }
 
 void Node::carry_out(CallDone& action, Effects& effects) {
+  // Or the state machine would read it to its end in vain, and not hear meanwhile who leads.
+  for (const auto& [request, receipt] : receipts_) {
+    if (receipt->call == action.call && request != restored_ && request != installing_)
+      receipt->cancelled = true;
+  }
   auto& finished = effects.finished;
   const auto* call = calls_.find(action.call);
   if (call == nullptr) return; // its time was over

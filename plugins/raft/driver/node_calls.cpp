@@ -89,7 +89,7 @@ void Node::durable(std::uint64_t index) {
 
 std::uint64_t Node::silence() const {
   if (core_->role() == Role::Leader) return 0;
-  auto contact = std::max(core_->last_contact(), led_until_);
+  auto contact = std::max(core_->contradicted_since().value_or(core_->last_contact()), led_until_);
   if (!machine_error_.empty()) contact = std::min(contact, machine_failed_at_);
   return static_cast<std::uint64_t>(std::chrono::nanoseconds{now() - contact}.count());
 }
@@ -140,7 +140,9 @@ std::optional<std::vector<Node::Follower>> Node::followers() {
   if (!core_ || core_->role() != Role::Leader) return std::nullopt;
   std::vector<Follower> all;
   for (const auto& [id, peer] : core_->peers()) {
-    const bool answers = peer.heard && now() - peer.last_contact < settings_.core.heartbeat_timeout;
+    const bool recent = now() - peer.last_contact < settings_.core.heartbeat_timeout;
+    const bool known = peer.heard || !recent || !peer.trouble.empty();
+    const auto answers = known ? std::optional{peer.heard && recent} : std::nullopt;
     all.push_back({id, peer.match, answers, peer.trouble});
   }
   return all;

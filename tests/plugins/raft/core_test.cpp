@@ -390,6 +390,16 @@ TEST_F(RaftFollower, TruncatesNothingThatIsCommitted) {
   EXPECT_EQ(core.log().term(3), 4U);
 }
 
+TEST_F(RaftFollower, StaysContradictedWhateverHeartbeatsCome) {
+  const auto heard = core.last_contact();
+  const auto later = heard + std::chrono::seconds{1};
+  hear(raftwire::AppendEntriesRequest{header_of("s2", "s2:1"), 4, "s2:1", 3, 3, {}, 0}, later);
+  hear_leader(later);
+  EXPECT_EQ(core.contradicted_since(), heard);
+  hear(raftwire::AppendEntriesRequest{header_of("s2", "s2:1"), 4, "s2:1", 5, 4, {}, 0}, later);
+  EXPECT_EQ(core.contradicted_since(), std::nullopt);
+}
+
 /// It has a state that was restored by a leader which nobody else heard of; the next one led
 /// without.
 TEST_F(RaftFollower, AgreesToNothingThatContradictsItsSnapshot) {
