@@ -54,11 +54,15 @@ std::string peers_text(const json::object& answer) {
            number(answer, "log", "applied") + ", last " + number(answer, "log", "last") +
            ", snapshot " + number(answer, "log", "snapshot") + "\n";
   const auto* leader = answer.if_contains("leader");
+  const auto leaderless =
+      leader != nullptr && leader->is_object() && text(leader->get_object(), "address").empty();
   if (members.empty()) {
     shown += "this server is in no cluster yet: \"switchyard cluster bootstrap\" begins one here, "
              "\"cluster add\" at the leader of another takes it in\n";
-  } else if (
-      leader != nullptr && leader->is_object() && text(leader->get_object(), "address").empty()) {
+  } else if (leaderless && !member_in(answer, text(answer, "id"))) {
+    shown += "this server is no member: it has been removed, or is still being added. Ask one of "
+             "those above\n";
+  } else if (leaderless) {
     shown += "no leader is known: a majority of the servers has to run and to reach each other "
              "(the log says whom this one cannot reach, and why). If it is lost for good, "
              "see \"switchyard cluster recover\"\n";
@@ -190,6 +194,41 @@ std::string no_successor(const std::vector<Member>& members, const std::string& 
   return named->voter ? "" : id + " has no vote: \"switchyard cluster add\" gives it one";
 }
 
+/// Who leads, as soon as the server of `target` has heard of somebody; empty when it does not in
+/// time.
+std::string next_leader(const Target& target) {
+  constexpr std::chrono::seconds kElection{15};
+  const auto deadline = std::chrono::steady_clock::now() + kElection;
+  std::string leader;
+  const auto look = [&leader](const json::object& peers) {
+    for (const auto& member : members_in(peers))
+      if (member.leader) leader = member.id;
+    return kDone;
+  };
+  while (with_any_peers(target, look) == kDone && leader.empty() &&
+         std::chrono::steady_clock::now() < deadline)
+    std::this_thread::sleep_for(kLook);
+  return leader;
+}
+
+/// Raft is done with a transfer once an election has begun, whoever wins it.
+ExitCode transfer(const Target& target, const std::string& from, const std::string& to) {
+  return with_answer(
+      target, {{"command", "cluster.transfer"}, {"id", to}}, [&](const json::object& answer) {
+        const auto leader = next_leader(target);
+        if (leader.empty() || leader == from || (!to.empty() && leader != to)) {
+          return report(
+              target.output,
+              kFailed,
+              (to.empty() ? "no other server has" : to + " has not") + " taken over, and " +
+                  (leader.empty() ? "nobody is known to lead" : leader + " leads") +
+                  ": see \"switchyard cluster peers\", and the logs of the others");
+        }
+        target.output == Output::Json ? print(answer) : print(leader + " leads\n");
+        return kDone;
+      });
+}
+
 } // namespace
 
 ExitCode cluster_peers(const Target& target) {
@@ -237,10 +276,7 @@ ExitCode cluster_transfer(const Target& target, const ClusterOrder& order) {
     const auto leads = text(peers, "role") == "leader"; // else the call says who does
     const auto unfit = leads ? no_successor(members_in(peers), order.id) : std::string{};
     if (!unfit.empty()) return report(target.output, kFailed, unfit);
-    return carry_out(
-        target,
-        {{"command", "cluster.transfer"}, {"id", order.id}},
-        order.id.empty() ? "another server leads" : order.id + " leads");
+    return transfer(target, text(peers, "id"), order.id);
   });
 }
 

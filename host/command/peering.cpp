@@ -6,6 +6,7 @@
 #include "table.hpp"
 
 #include <host/json/member.hpp>
+#include <host/log/clean.hpp>
 #include <proto/settings/duration.hpp>
 
 #include <boost/json/array.hpp>
@@ -66,7 +67,7 @@ std::string list_text(const json::object& answer) {
     table.add(
         {text(*peering, "name"),
          text(*peering, "state"),
-         text(*peering, "datacenter"),
+         clean(text(*peering, "datacenter")), // the peer's words
          dials(*peering) ? "yes" : "no",
          count(*peering, "imported"),
          count(*peering, "exported")});
@@ -77,7 +78,7 @@ std::string list_text(const json::object& answer) {
 std::string read_text(const json::object& peering) {
   std::string shown = text(peering, "name") + ": " + text(peering, "state") + "\n";
   const auto tell = [&](const char* title, const std::string& what) {
-    if (!what.empty()) shown += std::string{title} + what + "\n";
+    if (!what.empty()) shown += title + clean(what) + "\n";
   };
   tell("id:         ", text(peering, "id"));
   tell("datacenter: ", text(peering, "datacenter"));

@@ -39,8 +39,8 @@ class ClusterCommand(unittest.TestCase):
             self.assertIn("does not lead", self.on(other, "transfer", expected=1))
             self.assertIn("no server is called s9", self.on(first, "transfer", "s9", expected=1))
             self.assertIn("leads already", self.on(first, "transfer", first.name, expected=1))
-            self.on(first, "transfer", other.name)
-            until(lambda: cluster.leader() is other, cluster.states)
+            self.assertEqual(self.on(first, "transfer", other.name).strip(), f"{other.name} leads")
+            self.assertEqual(self.peers(other)["role"], "leader")
 
             cluster.write("set a 1")
             self.on(other, "snapshot")
