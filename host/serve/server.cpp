@@ -151,7 +151,11 @@ std::vector<std::string> Server::start() {
   for (const auto& stages : loops_) {
     stages->tls = prepared->tls;
     stages->dispatch = &dispatch_;
-    stages->loop.start();
+    try {
+      stages->loop.start();
+    } catch (const std::system_error& refused) {
+      return {std::string{"no thread for a loop (TasksMax, ulimit -u): "} + refused.what()};
+    }
   }
   std::vector<ConnectionOwner*> owners;
   for (const auto& stages : loops_)

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <filesystem>
 #include <utility>
 
 namespace switchyard::host {
@@ -238,6 +239,10 @@ boost::system::result<std::shared_ptr<const TlsContexts>, std::string> TlsContex
   const std::shared_ptr<TlsContexts> contexts{
       new TlsContexts{std::move(alpn), std::move(listeners), names}};
   if (config != nullptr) {
+    for (const auto* file : {&config->ca, &config->certificate, &config->key}) {
+      std::error_code later; // OpenSSL says what is missing; at a pipe it would wait for ever
+      if (std::filesystem::is_other(*file, later)) return "tls: " + *file + " is no regular file";
+    }
     std::string problem;
     contexts->config_ = *config;
     std::call_once(

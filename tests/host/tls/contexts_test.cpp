@@ -70,6 +70,7 @@ TEST_F(Tls, SaysWhatIsWrongWithAKey) {
   };
   const auto none = files.path("none.pem");
   EXPECT_EQ(sentence(none), "tls.key: cannot use " + none + ": No such file or directory");
+  EXPECT_EQ(sentence("/dev/null"), "tls: /dev/null is no regular file"); // nor is a pipe
 
   // Asked for on the terminal, the password would keep a server from starting or reloading.
   const auto locked = files.path("locked.pem");
