@@ -1,6 +1,8 @@
 #include <proto/consul/message.hpp>
 #include <proto/msgpack/value.hpp>
 
+#include <boost/locale/encoding_utf.hpp>
+
 #include <chrono>
 #include <type_traits>
 
@@ -170,13 +172,19 @@ void copy(const HealthCheckDefinition& from, messages::HealthCheckDefinition& to
   copy(from.ttl, *to.mutable_ttl());
 }
 
+/// Without the bytes that are no UTF-8, for which Protobuf refuses a whole message. An agent cuts a
+/// check's output wherever its limit falls.
+std::string as_utf8(const std::string& text) {
+  return boost::locale::conv::utf_to_utf<char>(text);
+}
+
 void copy(const HealthCheck& from, messages::HealthCheck& to) {
   to.set_node(from.node);
   to.set_checkid(from.check_id);
   to.set_name(from.name);
   to.set_status(from.status);
-  to.set_notes(from.notes);
-  to.set_output(from.output);
+  to.set_notes(as_utf8(from.notes));
+  to.set_output(as_utf8(from.output));
   to.set_serviceid(from.service_id);
   to.set_servicename(from.service_name);
   copy(from.service_tags, *to.mutable_servicetags());

@@ -7,7 +7,7 @@
 namespace switchyard::consul {
 
 /// An instance with its node and checks as gRPC has it. What it may leave out is there, empty:
-/// Consul's agents look into it.
+/// Consul's agents look into it. Output and notes of checks lose what is no UTF-8.
 [[nodiscard]] hashicorp::consul::internal::service::CheckServiceNode
 message_of(const CheckServiceNode& instance);
 
