@@ -4,7 +4,10 @@
 #include <proto/msgpack/reader.hpp>
 #include <proto/msgpack/writer.hpp>
 
+#include <sys/stat.h>
+
 #include <filesystem>
+#include <utility>
 
 namespace switchyard::catalog {
 namespace {
@@ -21,6 +24,14 @@ void prove_room(const std::string& directory) {
     throw Failure{
         SY_CLOSED, "make room in " + directory + ", or mend it, and swap again: " + failure.what()};
   }
+}
+
+/// Device and inode, which are the same by every path. Zeros where there is none.
+std::pair<std::uint64_t, std::uint64_t> identity_of(const std::string& directory) {
+  struct stat found {};
+
+  if (::stat(directory.c_str(), &found) != 0) return {};
+  return {found.st_dev, found.st_ino};
 }
 
 } // namespace
@@ -63,15 +74,20 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
   archives_.leave(done);
 }
 
-/// Hands over what the log does not say, as two objects of msgpack: which keys nobody may lock yet,
-/// and whether there has been a leader. Early versions write and read only the first.
+/// Hands over what the log does not say, as objects of msgpack: which keys nobody may lock yet,
+/// whether there has been a leader, device and inode of the directory. Early versions write and
+/// read fewer.
 void Instance::quiesce(const StateSink& sink) {
   prove_room(server_.config().data_dir);
   archives_.close();
   streams_.end();
   server_.let_go();
   auto state = server_.lock_delays().save(LockDelays::Clock::now());
-  msgpack::Writer{state}.boolean(server_.leadership().ever());
+  const auto [device, inode] = identity_of(server_.config().data_dir);
+  msgpack::Writer writer{state};
+  writer.boolean(server_.leadership().ever());
+  writer.unsigned_integer(device);
+  writer.unsigned_integer(inode);
   sink.write(state);
 }
 
@@ -80,6 +96,16 @@ void Instance::take_over(const State& state) {
   msgpack::Reader reader{state.data};
   reader.skip();
   if (reader.boolean()) server_.leadership().inherit_ever();
+  const auto& directory = server_.config().data_dir;
+  const auto device = reader.unsigned_integer();
+  const auto inode = reader.unsigned_integer();
+  // Raft would take another cluster's state for this one's, if only its index is not too high.
+  if (inode != 0 && identity_of(directory) != std::pair{device, inode}) {
+    throw Failure{
+        SY_INVALID,
+        "data_dir " + directory +
+            " is not the directory that was handed over: to move the state, stop the server first"};
+  }
   activate();
 }
 
