@@ -129,6 +129,7 @@ Server::Server(const Host& host, Config config)
 
 void Server::open() {
   workers_.start(host_, "catalog-query", config_.query_threads);
+  name_worker_.start(host_, "catalog-dns", 1);
   auto machine = std::make_shared<Machine>(
       host_,
       config_.data_dir,
@@ -199,6 +200,7 @@ void Server::close() {
   coordinate_updates_.stop(); // nobody would apply them; agents tell them again
   tombstone_timer_.stop();
   peers_.stop();
+  name_worker_.end();
   workers_.end();
   // A command that another version has taken over is answered once that has applied it.
   const bool answered = outstanding_.wait(kAnswersLimit);

@@ -112,6 +112,9 @@ public:
 
   [[nodiscard]] Workers& workers() noexcept { return workers_; }
 
+  /// For DNS, which anybody may ask, and whose one question may read thousands of instances.
+  [[nodiscard]] Workers& name_worker() noexcept { return name_worker_; }
+
 private:
   void look_for_successor(Workers::Clock::time_point until);
   void led(const sy_raft_leadership& leadership);
@@ -131,6 +134,7 @@ private:
   Watches watches_;
   LockDelays lock_delays_;
   Workers workers_;
+  Workers name_worker_;
   Outstanding outstanding_;
   SessionTimers session_timers_;
   CoordinateUpdates coordinate_updates_;

@@ -126,6 +126,18 @@ class Services(unittest.TestCase):
         self.assertEqual(sorted(record.data for record in reply.answers), [(1, 1, 80, f"n{at}.node.dc1.consul.") for at in range(5)])
         self.assertEqual(sorted(record.data for record in reply.additional), [f"10.0.0.{at}" for at in range(5)])
 
+    def test_names_keep_no_other_read_waiting(self):
+        self.write("Txn.Apply", Ops=[{"Node": {"Verb": "set", "Node": {"Node": f"n{at}", "Address": "10.0.0.1"}}} for at in range(500)])
+        self.write("Txn.Apply", Ops=[{"Service": {"Verb": "set", "Node": f"n{at}", "Service": {"ID": "web", "Service": "web"}}} for at in range(500)])
+        asked = message("hashicorp.consul.dns.QueryRequest")(msg=dns_query.query(7, "web.service.consul", dns_query.A), protocol=2)
+        query = self.external.unary_unary("/hashicorp.consul.dns.DNSService/Query")
+        flood = [query.future(asked.SerializeToString()) for _ in range(1000)]
+        flood[9].result(STEP)
+        self.write("Health.ServiceNodes", ServiceName="db")
+        self.assertLess(sum(each.done() for each in flood), 500)
+        for each in flood:
+            each.cancel()
+
     def test_a_server_that_has_never_had_a_leader_denies_no_name(self):
         founders = [{"node": f"s{port}", "address": f"127.0.0.1:{port}"} for port in free_ports("127.0.0.1", 3)]
         scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-grpc-")))
@@ -172,6 +184,13 @@ class Services(unittest.TestCase):
         self.assertEqual((service.ID, service.Proxy.DestinationServiceName), ("proxy1", "web"))
         self.assertEqual(service.Proxy.Config["limit"], 7)
         self.assertEqual(list(service.Proxy.Config["names"]), ["a", True, None])
+
+    def test_a_subscriber_takes_an_output_that_was_cut_within_a_character(self):
+        self.register()
+        check = {"Node": "n1", "CheckID": "of-web1", "Name": "answers", "ServiceID": "web1", "Output": "très café".encode()[:-1]}
+        self.write("Catalog.Register", Node="n1", Address="10.0.0.1", Check=check)
+        (first,), _ = Events(self.internal, Key="web").snapshot()
+        self.assertEqual(first.ServiceHealth.CheckServiceNode.Checks[0].Output, "très caf")
 
     def test_a_subscriber_comes_back(self):
         """With what it has when that is still so, also to another version of the catalog; else it gets everything anew."""

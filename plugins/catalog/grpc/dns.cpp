@@ -33,7 +33,7 @@ std::string answer(Server& server, const dns::Query& query, Protocol protocol) {
   return encode_reply(query, reply, bytes_max);
 }
 
-Task<GrpcResult<QueryResponse>> ask(Server& server, QueryRequest request) {
+Task<GrpcResult<QueryResponse>> ask(Server& server, const GrpcCall& call, QueryRequest request) {
   if (request.protocol() != PROTOCOL_TCP && request.protocol() != PROTOCOL_UDP)
     co_return GrpcStatus{SY_GRPC_INVALID_ARGUMENT, "the protocol must be TCP or UDP", {}};
   const auto query = dns::decode_query(std::as_bytes(std::span{request.msg()}));
@@ -41,7 +41,8 @@ Task<GrpcResult<QueryResponse>> ask(Server& server, QueryRequest request) {
     const auto why = "failure decoding dns request: " + query.error().message();
     co_return GrpcStatus{SY_GRPC_INTERNAL, why, {}};
   }
-  co_await server.workers().turn();
+  co_await server.name_worker().turn();
+  if (call.cancelled()) co_return GrpcStatus{SY_GRPC_UNAVAILABLE, "the call was cancelled", {}};
   QueryResponse response;
   response.set_msg(answer(server, *query, request.protocol()));
   co_return response;
@@ -51,9 +52,10 @@ Task<GrpcResult<QueryResponse>> ask(Server& server, QueryRequest request) {
 
 GrpcService name_service(Server& server) {
   GrpcMethods methods;
-  methods.unary<QueryRequest, QueryResponse>("Query", [&server](GrpcCall&, QueryRequest request) {
-    return ask(server, std::move(request));
-  });
+  methods.unary<QueryRequest, QueryResponse>(
+      "Query", [&server](GrpcCall& call, QueryRequest request) {
+        return ask(server, call, std::move(request));
+      });
   return {
       server.host(),
       "hashicorp.consul.dns.DNSService",
