@@ -17,7 +17,7 @@ import wire
 from certificates import Authority, client_context
 from process import freeze
 from raft_nodes import until
-from server import command
+from server import command, configuration
 
 sys.path.insert(0, str(pathlib.Path(__file__).with_name("dialogues")))
 
@@ -65,6 +65,23 @@ class Catalog(Clustered):
         directory.unlink()
         aside.rename(directory)
         command("plugin", "swap", "catalog", "--socket", member.server.socket)
+
+    def test_a_reload_leads_to_no_other_state(self):
+        (member,) = self.cluster(1)
+        until(member.serves, "a leader")
+        server, config = member.server, member.plugins["catalog"]["config"]
+        directory = config["data_dir"]
+
+        def reload(data_dir, **expected):
+            config["data_dir"] = data_dir
+            listeners = [{"name": "server", "address": member.at}]
+            server.file.write_text(configuration(server.file.parent, listeners=listeners, plugins=member.plugins, swap={"pause": "10s"}))
+            return command("reload", "--socket", server.socket, **expected)
+
+        self.assertIn("is not the directory that was handed over", reload(directory + "-other", expected=1))
+        until(member.serves, "the version before")
+        self.assertIn("catalog", reload(directory + "/."))
+        until(member.serves, "the next version")
 
     def swapped_under_load(self, plugin):
         (member,) = self.cluster(1)
@@ -203,6 +220,23 @@ class Catalog(Clustered):
         for member in members:  # two of them follow
             self.works(member.client("mix", "-c", "8", "-streams", "8"))
             self.works(member.client("KVS.Get", "-stale", "-no-check"))
+
+    def test_a_follower_asks_a_leader_that_gives_a_wrong_address(self):
+        wrong, follower, _ = members = self.cluster(3)
+        until(wrong.serves, "a leader")
+        wrong.kill()
+        wrong.plugins["raft"]["config"] |= {"bootstrap": False, "address": follower.at}  # as 127.0.0.1:8300 is on every machine
+        wrong.start()
+
+        def leads():
+            for member in members[1:]:
+                if member.server.metrics()["switchyard_raft_leader"]:
+                    with contextlib.suppress(AssertionError):
+                        command("cluster", "transfer", wrong.name, "--socket", member.server.socket)
+            return wrong.server.metrics()["switchyard_raft_leader"]
+
+        until(leads, "it leads")
+        until(follower.serves, "a write by the follower")
 
     def test_under_tls_only_a_server_is_asked(self):
         authority = Authority(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-"))) / "ca")

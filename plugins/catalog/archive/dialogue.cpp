@@ -128,7 +128,7 @@ void Dialogue::forward(const std::string& address) {
   try {
     if (client_.ended()) throw Failure{SY_CANCELLED, "the connection has ended"};
     pass_on_request(*leader);
-    pass_on_answer(*leader);
+    pass_on_answer(*leader, address);
   } catch (const std::exception&) {
     connections_.end(leader, SY_CLOSE_PEER_GONE);
     throw;
@@ -150,9 +150,11 @@ void Dialogue::pass_on_request(Line& leader) {
   leader.finish();
 }
 
-void Dialogue::pass_on_answer(Line& leader) {
+/// A leader that has frozen would hold this thread, one of few, for all of kLeaderPatience.
+void Dialogue::pass_on_answer(Line& leader, const std::string& address) {
   std::vector<std::byte> memory(kPieceBytes);
-  auto size = leader.read(memory, kLeaderPatience);
+  auto size = leader.read(
+      memory, kLeaderPatience, [&] { return server_.router().other_leader() == address; });
   if (size == 0) return refuse("failed to decode response: EOF");
   answered_ = true;
   for (; size != 0; size = leader.read(memory))

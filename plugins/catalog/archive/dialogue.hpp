@@ -34,7 +34,7 @@ private:
   void follow(const consul::SnapshotRequest& request);
   void forward(const std::string& address);
   void pass_on_request(Line& leader);
-  void pass_on_answer(Line& leader);
+  void pass_on_answer(Line& leader, const std::string& address);
   void save(const consul::SnapshotRequest& request);
   void restore();
   void time_sessions();

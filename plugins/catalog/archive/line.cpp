@@ -4,12 +4,14 @@
 
 namespace switchyard::catalog {
 
-std::size_t Line::read(std::span<std::byte> into, std::chrono::nanoseconds patience) {
+std::size_t
+Line::read(std::span<std::byte> into, std::chrono::nanoseconds patience, const Wanted& wanted) {
   return run(
       [into](sy_connection& connection, sy_io_done done, void* context) {
         return connection.api->read_some(&connection, into.data(), into.size(), done, context);
       },
-      patience);
+      patience,
+      wanted);
 }
 
 void Line::write(std::span<const std::byte> piece) {
@@ -36,7 +38,8 @@ void Line::end(sy_close_reason reason) {
 }
 
 /// The bytes that it is about stay where they are meanwhile: this returns once the loop is done.
-std::size_t Line::run(const Operation& operation, std::chrono::nanoseconds patience) {
+std::size_t
+Line::run(const Operation& operation, std::chrono::nanoseconds patience, const Wanted& wanted) {
   Told told;
   auto transfer = told.get_future();
   auto begin = [this, &operation, patience, told = std::move(told)]() mutable {
@@ -45,6 +48,8 @@ std::size_t Line::run(const Operation& operation, std::chrono::nanoseconds patie
   if (const auto error = loops_.post(loop_, std::move(begin))) {
     throw Failure{error.value(), "the connection has ended"};
   }
+  while (wanted && transfer.wait_for(kPatience) != std::future_status::ready)
+    if (!wanted()) end(SY_CLOSE_TIMED_OUT);
   const auto [error, bytes] = transfer.get();
   if (error) throw Failure{error.value(), "the connection has failed: " + error.message()};
   return bytes;

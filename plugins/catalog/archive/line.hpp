@@ -33,9 +33,14 @@ public:
   // One thread of the plugin at a time. They throw Failure when the connection is ended, by its
   // peer's impatience or our own too.
 
+  /// Asked after every kPatience of a longer wait; by false the connection is ended.
+  using Wanted = std::function<bool()>;
+
   /// The next bytes; 0: there are no more.
-  [[nodiscard]] std::size_t
-  read(std::span<std::byte> into, std::chrono::nanoseconds patience = kPatience);
+  [[nodiscard]] std::size_t read(
+      std::span<std::byte> into,
+      std::chrono::nanoseconds patience = kPatience,
+      const Wanted& wanted = {});
 
   /// A piece: not more than a slow peer takes in time.
   void write(std::span<const std::byte> piece);
@@ -62,7 +67,8 @@ private:
   using Operation = std::function<sy_status(sy_connection&, sy_io_done, void*)>;
   using Told = std::promise<Transfer>;
 
-  std::size_t run(const Operation& operation, std::chrono::nanoseconds patience);
+  std::size_t
+  run(const Operation& operation, std::chrono::nanoseconds patience, const Wanted& wanted = {});
   void begin(const Operation& operation, std::chrono::nanoseconds patience, Told told);
   void close(sy_close_reason reason, Status status);
   void tell(std::error_code error, std::size_t bytes);

@@ -65,6 +65,11 @@ void Peers::ask_all() {
     std::erase_if(seen_, [&](const auto& seen) {
       return std::ranges::find(peers, seen.first, &consul::ServerHealth::id) == peers.end();
     });
+    for (auto peer : peers) { // or one that is silent would be missed until its call has failed
+      peer.last_contact = kNever;
+      peer.stable_since = consul::time_of(std::chrono::system_clock::now());
+      seen_.try_emplace(peer.id, peer);
+    }
   }
   for (const auto& peer : peers) {
     if (peer.leader) {

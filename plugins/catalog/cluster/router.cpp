@@ -81,7 +81,14 @@ void Router::route(CallPointer call, Terms terms, Here here) {
 std::string Router::other_leader() const {
   std::string address;
   static_cast<void>(raft_.state([&](const sy_raft_state& state) {
-    if (state.role != SY_RAFT_LEADER) address = view(state.leader_address);
+    if (state.role == SY_RAFT_LEADER) return;
+    address = view(state.leader_address);
+    // What a leader says of itself may be a forgotten 127.0.0.1:8300, and lead a call back here.
+    for (const auto& server : std::span{state.servers, state.server_count}) {
+      if (!address.empty() && view(server.id) == view(state.leader_id))
+        address = view(server.address);
+    }
+    if (address == view(state.address)) address.clear();
   }));
   return address;
 }
