@@ -70,6 +70,15 @@ std::optional<consul::NodeService> complete(const Reader& reader, consul::Health
   return service;
 }
 
+/// The instances whose health `check` is a part of.
+std::vector<consul::NodeService>
+counted_for(const Reader& reader, const consul::HealthCheck& check) {
+  if (check.service_id.empty()) return services::list_of_node(reader, check.node);
+  if (auto service = services::get(reader, check.node, check.service_id))
+    return {*std::move(service)};
+  return {};
+}
+
 } // namespace
 
 std::optional<consul::HealthCheck>
@@ -151,11 +160,9 @@ void upsert(
   note(transaction, check);
   set_index(transaction, kChecksIndex, index);
   if (!changed) return;
-  if (before && before->service_id != check.service_id) { // those that it has counted for
-    for (const auto& left : services::list_of_node(transaction, check.node)) {
-      if (before->service_id.empty() || fold(left.id) == fold(before->service_id))
-        services::touch_aside(transaction, index, left.service);
-    }
+  if (before && before->service_id != check.service_id) {
+    for (const auto& left : counted_for(transaction, *before))
+      services::touch_aside(transaction, index, left.service);
   }
   if (service) {
     services::touch(transaction, index, *service);

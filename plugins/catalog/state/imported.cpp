@@ -1,6 +1,8 @@
 #include <plugins/catalog/state/fold.hpp>
 #include <plugins/catalog/state/imported.hpp>
+#include <plugins/catalog/state/indexes.hpp>
 #include <plugins/catalog/state/refusal.hpp>
+#include <plugins/catalog/state/services.hpp>
 #include <plugins/catalog/store/key.hpp>
 #include <proto/bexpr/literal.hpp>
 
@@ -59,6 +61,21 @@ void ImportedTransaction::put(std::string_view key, std::string_view record) {
 
 void ImportedTransaction::erase(std::string_view key) {
   all_.erase(reader_.whole(key));
+}
+
+void forget_service_names(Transaction& transaction, std::string_view peer) {
+  if (!is_peer_name(fold(peer))) return;
+  ImportedTransaction imported{transaction, peer};
+  if (!services::list(imported).empty()) return;
+  std::vector<std::string> keys;
+  for (const auto& prefix : {services::index_name(""), std::string{kRenamedIndexPrefix}}) {
+    imported.scan(index_key(prefix), [&](std::string_view key, std::string_view) {
+      keys.emplace_back(key);
+      return true;
+    });
+  }
+  for (const auto& key : keys)
+    imported.erase(key);
 }
 
 std::vector<std::string> peers_of(const Reader& reader) {

@@ -58,6 +58,10 @@ void at_peer(Transaction& transaction, std::string_view peer, Change change) {
   change(imported);
 }
 
+/// Erases the indexes of names that services of `peer` have had, unless one is left: a peer chooses
+/// them.
+void forget_service_names(Transaction& transaction, std::string_view peer);
+
 /// From which something was imported once, in the order of their names.
 [[nodiscard]] std::vector<std::string> peers_of(const Reader& reader);
 

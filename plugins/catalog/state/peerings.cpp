@@ -1,4 +1,5 @@
 #include <plugins/catalog/state/fold.hpp>
+#include <plugins/catalog/state/imported.hpp>
 #include <plugins/catalog/state/indexes.hpp>
 #include <plugins/catalog/state/message.hpp>
 #include <plugins/catalog/state/peering_secrets.hpp>
@@ -150,6 +151,7 @@ void erase(Transaction& transaction, std::uint64_t index, std::string_view name)
     throw Refusal{"cannot delete a peering without first marking for deletion"};
   }
   transaction.erase(key_of(peering->id()));
+  forget_service_names(transaction, name);
   set_index(transaction, kPeeringsIndex, index);
 }
 

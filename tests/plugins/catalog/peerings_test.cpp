@@ -3,6 +3,7 @@
 #include <switchyard/failure.hpp>
 
 #include <plugins/catalog/machine/apply.hpp>
+#include <plugins/catalog/state/imported.hpp>
 #include <plugins/catalog/state/indexes.hpp>
 #include <plugins/catalog/state/peering_secrets.hpp>
 #include <plugins/catalog/state/peerings.hpp>
@@ -269,6 +270,23 @@ TEST_F(Peerings, AreRemovedOnceTheyAreDeleted) {
   EXPECT_EQ(erase("a"), "") << "as good as deleted";
   EXPECT_EQ(terminate(kPeering), "");
   EXPECT_EQ(get_index(*store->snapshot(), kPeeringsIndex), 15U);
+}
+
+TEST_F(Peerings, LeaveNoNamesOfServicesBehind) {
+  ASSERT_EQ(write(peering(kPeering, "a", messages::PENDING)), "");
+  ASSERT_EQ(write(peering(kPeering, "a", messages::DELETING)), "");
+  store.apply(++index, [&](Transaction& all) {
+    for (const auto* peer : {"a", "ab"}) {
+      ImportedTransaction imported{all, peer};
+      for (const auto* name : {"service.old", "service_renamed.old", "service_last_extinction"})
+        set_index(imported, name, 7);
+    }
+  });
+  EXPECT_EQ(erase("a"), "");
+  const auto state = store->snapshot();
+  EXPECT_EQ(max_index(ImportedReader{*state, "a"}, {"service.old", "service_renamed.old"}), 0U);
+  EXPECT_EQ(get_index(ImportedReader{*state, "a"}, kExtinctionIndex), 7U);
+  EXPECT_EQ(get_index(ImportedReader{*state, "ab"}, "service.old"), 7U);
 }
 
 TEST_F(Peerings, RotateTheirSecrets) {
