@@ -92,6 +92,7 @@ Difference difference(
 
   Difference difference;
   std::set<std::string> written; // nodes
+  std::set<Place> seen;          // a repetition would add its checks to those of the first
   const auto deregister = [&](const CheckServiceNode& instance) -> consul::DeregisterRequest& {
     auto& request = difference.deregistrations.emplace_back();
     request.node = instance.node->node;
@@ -104,6 +105,7 @@ Difference difference(
       continue;
     }
     const auto instance = consul::instance_of(message);
+    if (!seen.insert(place_of(instance)).second) continue;
     const auto found = gone.extract(place_of(instance));
     auto request = request_of(peer, instance);
     if (found && request_of(peer, *found.mapped()) == request) continue;

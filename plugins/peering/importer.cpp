@@ -137,19 +137,20 @@ Task<Outcome> Importer::apply_service(std::string name, std::string content) {
 Task<Outcome> Importer::apply_names(std::string content) {
   const Decoded<ExportedServiceList> message{content};
   if (!message.outcome()) co_return message.outcome();
-  std::set<std::string> names;
-  for (const auto& name : message->services()) {
-    names.insert(fold(name));
-    names.insert(fold(name) + std::string{kSidecarSuffix});
-  }
   const auto request = request_at<consul::DCSpecificRequest>(peer_);
   const auto [read, reply] =
       co_await server_.call<consul::IndexedServiceList>("Catalog.ServiceList", request);
   if (!read) co_return read;
   if (!reply.services) co_return Outcome{};
-  for (const auto& service : *reply.services) {
-    if (names.contains(fold(service.name))) continue;
-    if (auto outcome = co_await apply_service(service.name, {}); !outcome) co_return outcome;
+  std::set<std::string> gone; // not of the list, which may have millions
+  for (const auto& service : *reply.services)
+    gone.insert(fold(service.name));
+  for (const auto& name : message->services()) {
+    gone.erase(fold(name));
+    gone.erase(fold(name) + std::string{kSidecarSuffix});
+  }
+  for (const auto& name : gone) {
+    if (auto outcome = co_await apply_service(name, {}); !outcome) co_return outcome;
   }
   co_return Outcome{};
 }

@@ -23,6 +23,7 @@ using std::chrono::milliseconds;
 constexpr std::size_t kNameMax = 63;
 constexpr std::chrono::seconds kExchangeLimit{3};
 constexpr std::chrono::seconds kAttemptLimit{2};
+constexpr std::chrono::seconds kKeepLimit{5};
 constexpr milliseconds kPause{150};
 constexpr std::size_t kAddressesAsked = 8; // whatever that takes: the leader may be the last
 constexpr int kWriteAttempts = 16;         // of a config entry that others write too
@@ -47,6 +48,21 @@ bool is_peer_name(std::string_view name) {
 GrpcStatus no_name(const std::string& name) {
   return invalid(
       name + " is not a valid peer name. Peering names must be valid DNS labels in lower case.");
+}
+
+/// Each plugin has its own `datacenter`, and a token would carry a wrong one to the other cluster.
+Task<std::optional<GrpcStatus>> other_datacenter(Server& server) {
+  const std::vector no_fields{std::byte{0x80}};
+  const auto [read, reply] = co_await server.call_bytes("Catalog.ListDatacenters", no_fields);
+  msgpack::Reader names{reply};
+  if (!read || names.array() == 0) co_return std::nullopt;
+  const std::string local{names.string()};
+  if (local == server.config().datacenter) co_return std::nullopt;
+  co_return GrpcStatus{
+      SY_GRPC_FAILED_PRECONDITION,
+      "datacenter is " + server.config().datacenter + " in the configuration of peering and " +
+          local + " in the catalog's: make them the same",
+      {}};
 }
 
 /// The record of that name, or a new one.
@@ -82,6 +98,7 @@ void add(
 Task<GrpcResult<messages::GenerateTokenResponse>>
 Management::generate_token(messages::GenerateTokenRequest request) const {
   if (!is_peer_name(request.peername())) co_return no_name(request.peername());
+  if (auto wrong = co_await other_datacenter(server_)) co_return *std::move(wrong);
   auto addresses = co_await addresses_of(server_);
   if (addresses.empty())
     addresses.assign(
@@ -153,6 +170,14 @@ Management::establish(messages::EstablishRequest request) const {
         "cannot create peering with name: \"" + request.peername() +
             "\"; there is an existing peering expecting to be dialed",
         {}};
+  // Who is peer under a name gets what is exported to that name.
+  const auto session = sessions_.find(peering.id());
+  if (session && session->status().has_lastreceive() && peering.peerid() != token->peer_id)
+    co_return GrpcStatus{
+        SY_GRPC_FAILED_PRECONDITION,
+        request.peername() + " is an active peering, and this token is of another one: choose "
+                             "another name, or delete it first",
+        {}};
   take(*token, request, peering);
   peering.set_state(messages::UNDEFINED); // as it is, until there is a secret
   // One that there is goes on as it was if the token is good for nothing.
@@ -162,20 +187,47 @@ Management::establish(messages::EstablishRequest request) const {
   }
 
   const auto secret = co_await exchange(peering, *token);
-  if (!secret) co_return secret.status();
+  if (!secret) {
+    auto status = secret.status();
+    if (is_new)
+      status.message += "; " + request.peername() + " stays until it is established or deleted";
+    co_return status;
+  }
+  // The token is spent, so a swap of the catalog or of raft is waited for.
+  const auto deadline = Workers::Clock::now() + kKeepLimit;
+  for (;;) {
+    const auto outcome = co_await keep_secret(peering.id(), *token, request, *secret);
+    if (outcome) co_return messages::EstablishResponse{};
+    if (outcome.status == SY_NOT_FOUND) co_return GrpcStatus{SY_GRPC_ABORTED, outcome.error, {}};
+    if (server_.leaves() || Workers::Clock::now() > deadline)
+      co_return failed(
+          {outcome.status, outcome.error + "; the token is spent: generate a new one"});
+    co_await server_.pause(kPause);
+  }
+}
+
+Task<Outcome> Management::keep_secret(
+    std::string id,
+    peerstream::Token token,
+    messages::EstablishRequest request,
+    std::string secret) const {
   const auto turn = co_await server_.rewrite();
-  auto latest = server_.records().peering(peering.id()); // its stream may have brought something
-  if (!latest)
-    co_return GrpcStatus{
-        SY_GRPC_ABORTED, "the peering was deleted while its secret was exchanged", {}};
-  peering = *std::move(latest);
-  take(*token, request, peering);
-  peering.set_state(messages::ESTABLISHING);
-  write.mutable_secretsrequest()->set_peerid(peering.id());
-  write.mutable_secretsrequest()->mutable_establish()->set_active_stream_secret(*secret);
-  if (const auto outcome = co_await server_.propose(CommandType::PeeringWrite, write); !outcome)
-    co_return failed(outcome);
-  co_return messages::EstablishResponse{};
+  messages::PeeringWriteRequest write;
+  try {
+    const auto latest = server_.records().peering(id); // its stream may have brought something
+    if (!latest)
+      co_return Outcome{SY_NOT_FOUND, "the peering was deleted while its secret was exchanged"};
+    const auto kept = server_.records().secrets(id); // by an attempt whose answer was lost
+    if (kept && kept->stream().activesecretid() == secret) co_return Outcome{};
+    *write.mutable_peering() = *latest;
+  } catch (const Failure& failure) {
+    co_return Outcome{failure.status(), failure.what()};
+  }
+  take(token, request, *write.mutable_peering());
+  write.mutable_peering()->set_state(messages::ESTABLISHING);
+  write.mutable_secretsrequest()->set_peerid(id);
+  write.mutable_secretsrequest()->mutable_establish()->set_active_stream_secret(secret);
+  co_return co_await server_.propose(CommandType::PeeringWrite, write);
 }
 
 /// Makes of `peering` one with the cluster that `token` is from.
@@ -220,6 +272,8 @@ Management::list(messages::PeeringListRequest) const {
 
 Task<GrpcResult<messages::PeeringWriteResponse>>
 Management::write(messages::PeeringWriteRequest request) const {
+  const auto& name = request.peering().name(); // that there is none the catalog says
+  if (!name.empty() && !is_peer_name(fold(name))) co_return no_name(name);
   const auto outcome = co_await server_.propose(CommandType::PeeringWrite, request);
   if (!outcome) co_return failed(outcome);
   co_return messages::PeeringWriteResponse{};

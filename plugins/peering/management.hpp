@@ -54,6 +54,13 @@ private:
       const messages::EstablishRequest& request,
       messages::Peering& peering) const;
 
+  /// Writes the peering `id` with the secret of its stream. SY_NOT_FOUND: it has been deleted.
+  Task<Outcome> keep_secret(
+      std::string id,
+      peerstream::Token token,
+      messages::EstablishRequest request,
+      std::string secret) const;
+
   /// Gives the secret of the token for that of the stream, at whatever server of the other cluster
   /// leads.
   Task<GrpcResult<std::string>> exchange(messages::Peering peering, peerstream::Token token) const;

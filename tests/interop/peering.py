@@ -139,11 +139,27 @@ class Peering(Peered):
         # One that is good for nothing leaves what is there as it was.
         known = there.ask("PeeringRead", Name="here").Peering.PeerID
         fresh = json.loads(base64.b64decode(here.ask("GenerateToken", PeerName="there").PeeringToken))
-        for wrong in {"PeerID": str(uuid.uuid4())}, {"EstablishmentSecret": str(uuid.uuid4())}:
-            changed = base64.b64encode(json.dumps(fresh | wrong).encode()).decode()
-            self.refused(grpc.StatusCode.PERMISSION_DENIED, there.ask, "Establish", PeerName="here", PeeringToken=changed)
+        for wrong, code in ("PeerID", grpc.StatusCode.FAILED_PRECONDITION), ("EstablishmentSecret", grpc.StatusCode.PERMISSION_DENIED):
+            changed = base64.b64encode(json.dumps(fresh | {wrong: str(uuid.uuid4())}).encode()).decode()
+            self.refused(code, there.ask_one, there.leader(), "Establish", PeerName="here", PeeringToken=changed)
+        self.assertIn("again stays until", self.refused(grpc.StatusCode.PERMISSION_DENIED, there.ask, "Establish", PeerName="again", PeeringToken=token))
         self.assertEqual(there.ask("PeeringRead", Name="here").Peering.PeerID, known)
         self.assertEqual(there.state("here"), ACTIVE)
+
+    def test_nothing_is_written_that_could_not_be_deleted_or_dialled(self):
+        here = Cluster(self, 1)
+        self.refused(grpc.StatusCode.INVALID_ARGUMENT, here.ask, "PeeringWrite", Peering={"ID": str(uuid.uuid4()), "Name": "a_b"})
+        (member,) = here.members
+        member.kill()
+        member.plugins["peering"]["config"]["datacenter"] = "dc3"
+        member.start()
+
+        def says_why():
+            with self.assertRaises(grpc.RpcError) as raised:
+                here.ask_one(member, "GenerateToken", PeerName="there")
+            return "datacenter is dc3 in the configuration of peering and dc1" in raised.exception.details()
+
+        until(says_why, "the refusal of a leader")
 
     def test_a_name_is_used_again(self):
         here, there = self.sharing()

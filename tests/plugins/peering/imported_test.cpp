@@ -94,6 +94,12 @@ TEST(PeeringImported, IsTakenWithoutAnInstanceThatIsTooLarge) {
   EXPECT_EQ(changes.registrations.front().node, "n2");
 }
 
+TEST(PeeringImported, IsWrittenOnceHoweverOftenItIsTold) {
+  const auto told =
+      message({instance("n1", "web1", "passing"), instance("N1", "web1", "critical")});
+  EXPECT_EQ(difference("west", {}, told).registrations.size(), 1U);
+}
+
 TEST(PeeringImported, ChangesANodeOnce) {
   auto first = instance("n1", "web1", "passing");
   auto second = instance("N1", "web2", "passing");
