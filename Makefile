@@ -4,8 +4,8 @@
 
 help:
 	@echo 'make run        build and serve plugins.toml on 127.0.0.1:8300'
-	@echo 'make test       units, the server under foreign programs, fuzz targets (up to half an hour the first time)'
-	@echo 'make test-more  the rest of what CI runs: clusters under faults, and the sanitizers'
+	@echo 'make test       units, and the server under foreign programs (some 25 minutes the first time)'
+	@echo 'make test-more  the rest of what CI runs: clusters under faults, the sanitizers, fuzz targets'
 	@echo 'make build      build/release/bin/switchyard and build/release/lib/switchyard/*.so'
 	@echo 'make package    Debian packages of the server and of the SDK, in build/release/package'
 	@echo 'make bench      compare with Consul 1.8.7, HAProxy, gRPC and hashicorp/raft (tests/bench/README.md)'
@@ -27,7 +27,7 @@ test:
 
 test-more:
 	@packaging/install-dependencies build test
-	@tests/run long asan tsan
+	@tests/run long asan tsan fuzz-quick
 
 bench:
 	@packaging/install-dependencies build test bench
