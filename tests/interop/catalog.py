@@ -227,15 +227,11 @@ class Catalog(Clustered):
         wrong.kill()
         wrong.plugins["raft"]["config"] |= {"bootstrap": False, "address": follower.at}  # as 127.0.0.1:8300 is on every machine
         wrong.start()
-
-        def leads():
-            for member in members[1:]:
-                if member.server.metrics()["switchyard_raft_leader"]:
-                    with contextlib.suppress(AssertionError):
-                        command("cluster", "transfer", wrong.name, "--socket", member.server.socket)
-            return wrong.server.metrics()["switchyard_raft_leader"]
-
-        until(leads, "it leads")
+        until(wrong.serves, "it is back")
+        for member in members[1:]:
+            if member.server.metrics()["switchyard_raft_leader"]:
+                command("cluster", "transfer", wrong.name, "--socket", member.server.socket)
+        self.assertTrue(wrong.server.metrics()["switchyard_raft_leader"])
         until(follower.serves, "a write by the follower")
 
     def test_under_tls_only_a_server_is_asked(self):

@@ -153,8 +153,11 @@ void Dialogue::pass_on_request(Line& leader) {
 /// A leader that has frozen would hold this thread, one of few, for all of kLeaderPatience.
 void Dialogue::pass_on_answer(Line& leader, const std::string& address) {
   std::vector<std::byte> memory(kPieceBytes);
-  auto size = leader.read(
-      memory, kLeaderPatience, [&] { return server_.router().other_leader() == address; });
+  int missed = 0; // once may be a swap of raft, or a late heartbeat
+  auto size = leader.read(memory, kLeaderPatience, [&] {
+    missed = server_.router().other_leader() == address ? 0 : missed + 1;
+    return missed < 2;
+  });
   if (size == 0) return refuse("failed to decode response: EOF");
   answered_ = true;
   for (; size != 0; size = leader.read(memory))

@@ -24,6 +24,21 @@ bool mends_cluster(const Call& call) {
   return call.method().starts_with("Operator.Raft") || call.method() == "Operator.ServerHealth";
 }
 
+/// What the leader says of itself, for it may have moved. But the cluster's word where that would
+/// lead a call back here or to a third server, as a forgotten 127.0.0.1:8300 does.
+std::string_view address_of_leader(const sy_raft_state& state) {
+  const auto said = view(state.leader_address);
+  if (said.empty()) return {};
+  bool astray = said == view(state.address);
+  std::string_view known;
+  for (const auto& server : std::span{state.servers, state.server_count}) {
+    if (view(server.id) == view(state.leader_id)) known = view(server.address);
+    astray |= view(server.address) == said;
+  }
+  astray |= said.starts_with("127.") && !known.empty() && !known.starts_with("127.");
+  return astray ? known : said;
+}
+
 } // namespace
 
 /// A call that another server answers.
@@ -81,14 +96,7 @@ void Router::route(CallPointer call, Terms terms, Here here) {
 std::string Router::other_leader() const {
   std::string address;
   static_cast<void>(raft_.state([&](const sy_raft_state& state) {
-    if (state.role == SY_RAFT_LEADER) return;
-    address = view(state.leader_address);
-    // What a leader says of itself may be a forgotten 127.0.0.1:8300, and lead a call back here.
-    for (const auto& server : std::span{state.servers, state.server_count}) {
-      if (!address.empty() && view(server.id) == view(state.leader_id))
-        address = view(server.address);
-    }
-    if (address == view(state.address)) address.clear();
+    if (state.role != SY_RAFT_LEADER) address = address_of_leader(state);
   }));
   return address;
 }
