@@ -201,8 +201,8 @@ std::string next_leader(const Target& target) {
   const auto deadline = std::chrono::steady_clock::now() + kElection;
   std::string leader;
   const auto look = [&leader](const json::object& peers) {
-    for (const auto& member : members_in(peers))
-      if (member.leader) leader = member.id;
+    if (const auto* known = peers.if_contains("leader"); known != nullptr && known->is_object())
+      leader = text(known->get_object(), "id");
     return kDone;
   };
   while (with_any_peers(target, look) == kDone && leader.empty() &&

@@ -89,18 +89,20 @@ std::string lost_without(const std::vector<Member>& members, std::string_view id
   std::size_t voters = 0;
   std::size_t following = 0;
   std::string absent;
+  std::string unknown;
   for (const auto& member : members) {
     if (!member.voter || member.id == id) continue;
-    if (!member.leader && !member.answers)
-      return "raft does not say whether " + member.id + " follows: try again";
     ++voters;
-    if (member.follows()) {
+    if (!member.leader && !member.answers) {
+      unknown = member.id;
+    } else if (member.follows()) {
       ++following;
     } else {
       absent += (absent.empty() ? "" : ", ") + member.id;
     }
   }
-  if (absent.empty() || 2 * following > voters) return {};
+  if (voters == 0 || 2 * following > voters) return {};
+  if (!unknown.empty()) return "raft does not say whether " + unknown + " follows: try again";
   return "without " + std::string{id} + " the cluster would stand still, with " +
          std::to_string(following) + " of " + std::to_string(voters) +
          " voters. First bring back, or remove, who is missing: " + absent;

@@ -159,9 +159,10 @@ public:
   /// What a leader knows of another server.
   struct Follower {
     std::string id;
-    std::uint64_t match;         ///< the last entry that is durable there
-    std::optional<bool> answers; ///< within a heartbeat_timeout; nothing: it has not had so long
-    std::string trouble;         ///< as Progress
+    std::uint64_t match; ///< the last entry that is durable there
+    std::optional<bool>
+        answers;         ///< within a heartbeat_timeout; nothing: a voter has not had so long
+    std::string trouble; ///< as Progress
   };
 
   /// Nothing when this server does not lead.

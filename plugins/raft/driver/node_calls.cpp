@@ -141,7 +141,9 @@ std::optional<std::vector<Node::Follower>> Node::followers() {
   std::vector<Follower> all;
   for (const auto& [id, peer] : core_->peers()) {
     const bool recent = now() - peer.last_contact < settings_.core.heartbeat_timeout;
-    const bool known = peer.heard || !recent || !peer.trouble.empty();
+    const auto* server = core_->configurations().latest().find(id);
+    const bool votes = server != nullptr && server->voter();
+    const bool known = peer.heard || !recent || !votes || !peer.trouble.empty();
     const auto answers = known ? std::optional{peer.heard && recent} : std::nullopt;
     all.push_back({id, peer.match, answers, peer.trouble});
   }
