@@ -170,14 +170,6 @@ Management::establish(messages::EstablishRequest request) const {
         "cannot create peering with name: \"" + request.peername() +
             "\"; there is an existing peering expecting to be dialed",
         {}};
-  // Who is peer under a name gets what is exported to that name.
-  const auto session = sessions_.find(peering.id());
-  if (session && session->status().has_lastreceive() && peering.peerid() != token->peer_id)
-    co_return GrpcStatus{
-        SY_GRPC_FAILED_PRECONDITION,
-        request.peername() + " is an active peering, and this token is of another one: choose "
-                             "another name, or delete it first",
-        {}};
   take(*token, request, peering);
   peering.set_state(messages::UNDEFINED); // as it is, until there is a secret
   // One that there is goes on as it was if the token is good for nothing.

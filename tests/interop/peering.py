@@ -139,9 +139,9 @@ class Peering(Peered):
         # One that is good for nothing leaves what is there as it was.
         known = there.ask("PeeringRead", Name="here").Peering.PeerID
         fresh = json.loads(base64.b64decode(here.ask("GenerateToken", PeerName="there").PeeringToken))
-        for wrong, code in ("PeerID", grpc.StatusCode.FAILED_PRECONDITION), ("EstablishmentSecret", grpc.StatusCode.PERMISSION_DENIED):
-            changed = base64.b64encode(json.dumps(fresh | {wrong: str(uuid.uuid4())}).encode()).decode()
-            self.refused(code, there.ask_one, there.leader(), "Establish", PeerName="here", PeeringToken=changed)
+        for wrong in {"PeerID": str(uuid.uuid4())}, {"EstablishmentSecret": str(uuid.uuid4())}:
+            changed = base64.b64encode(json.dumps(fresh | wrong).encode()).decode()
+            self.refused(grpc.StatusCode.PERMISSION_DENIED, there.ask, "Establish", PeerName="here", PeeringToken=changed)
         self.assertIn("again stays until", self.refused(grpc.StatusCode.PERMISSION_DENIED, there.ask, "Establish", PeerName="again", PeeringToken=token))
         self.assertEqual(there.ask("PeeringRead", Name="here").Peering.PeerID, known)
         self.assertEqual(there.state("here"), ACTIVE)
