@@ -135,6 +135,18 @@ class Raft(ClusterTest):
                 self.check(cluster)
                 self.assertEqual((leader.state()["role"], leader.state()["term"]), ("Leader", term), "nobody began an election")
 
+    def test_a_long_pipeline_is_not_cut_while_answers_come(self):
+        entries, size, patience = 40, 64 << 10, 3
+        with Cluster(self.directory, [Ours, Ours, Go], ours={"io_timeout": f"{patience}s", "max_append_entries": 1}, road=self.road) as cluster:
+            leader, _, slow = cluster.nodes
+            cluster.lead(leader)
+            cluster.settle()
+            slow.road.pace = entries * size / (2 * patience)
+            for number in range(entries):
+                leader.apply(f"set key{number} {'x' * size}")
+            cluster.settle()
+            self.assertGreater(max(connection.passed for connection in slow.road.connections), entries * size)
+
     def watch(self, node, index, began):
         """Until it has applied that: once it knows a leader it does so all the time, for it hears of that one."""
         heard, requests, silence, known = None, 0, 0.0, False

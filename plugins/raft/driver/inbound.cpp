@@ -229,10 +229,11 @@ void Inbound::written(void* self, sy_status status, std::size_t) {
   if (alive->connection_) alive->watch();
 }
 
-/// Between requests a peer may be silent for ever; not within one, nor while it does not read.
+/// Between requests a peer may be silent for ever; not within one, nor while it does not read. One
+/// that has ended is not kept for ever either: a node that was closed has dropped its requests.
 void Inbound::watch() {
   const bool within = input_.size() > taken_ || (body_ && body_->decided && !body_->writing);
-  if (writing_ || (within && waiting_)) {
+  if (writing_ || peer_ended_ || (within && waiting_)) {
     static_cast<void>(timer_->start(loops_.now() + config_.io_timeout));
   } else {
     timer_->stop();

@@ -288,6 +288,8 @@ void Outbound::take_answers() {
     if (broken || !*frame) break;
     auto& request = answered.emplace_back(std::move(requests_.front()));
     requests_.pop_front();
+    if (lane_ == Lane::Log && !requests_.empty()) // the next one had to wait for this one
+      requests_.front().deadline = all_.node->now() + all_.config.io_timeout;
     answers.push_back(
         {request.what.id,
          decode_answer(request.what.message, (*frame)->object),
