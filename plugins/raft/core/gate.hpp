@@ -11,8 +11,6 @@ namespace switchyard::raft {
 /// write.
 class Gate {
 public:
-  [[nodiscard]] WriteId issued() const noexcept { return issued_; }
-
   /// The name of the next write.
   [[nodiscard]] WriteId issue() noexcept { return ++issued_; }
 

@@ -76,7 +76,7 @@ void Core::send_entries(const std::string& server, Progress& peer, Time now) {
   const auto previous = peer.next - 1;
   const auto wanted = std::min<std::uint64_t>(seen_index_ - previous, settings_.entries_max);
   auto count = static_cast<std::uint32_t>(wanted);
-  if (count > 1) count = sizes_.fitting(peer.next, count, settings_.entry_bytes_max);
+  if (count > 1) count = sizes_.fitting(peer.next, count, settings_.batch_bytes_max);
   // Never more than the request covers: an old follower believes it for all of its log.
   const auto commit = std::min(commit_, previous + count);
   const Replicate message{ballot_.term, previous, log_.term(previous).value(), count, commit};

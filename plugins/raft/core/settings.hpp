@@ -35,14 +35,13 @@ struct Settings {
   Duration commit_timeout = std::chrono::milliseconds{50};
 
   std::uint32_t entries_max = 64;          ///< in one AppendEntries
-  std::uint64_t entry_bytes_max = 4 << 20; ///< in one AppendEntries of more than one entry
+  std::uint64_t batch_bytes_max = 4 << 20; ///< in one AppendEntries of more than one entry
   std::uint32_t pipeline_max = 128;        ///< AppendEntries sent ahead to one server
   std::uint32_t calls_max = 65536;         ///< waiting for the cluster at once
 
   std::uint64_t trailing_entries = 10240; ///< kept in the log behind a snapshot
 
-  /// Ask whether an election could be won before beginning it, once all voters have shown that they
-  /// understand the question.
+  /// Ask whether an election could be won before beginning it. Only with the new header.
   bool pre_vote = true;
 
   /// Which header to send; old nodes read both.

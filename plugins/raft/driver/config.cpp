@@ -83,7 +83,7 @@ void read_sizes(settings::Table& table, Config& config) {
   table.read("recent_bytes", node.log.recent_bytes, 0, 1 << 30);
   table.read("snapshot_threshold", node.snapshot_threshold, 1, std::int64_t{1} << 40);
   table.read("trailing_entries", node.core.trailing_entries, 0, std::int64_t{1} << 40);
-  const auto sent = std::max(node.entry_bytes_max, node.core.entry_bytes_max) + kRequestMargin;
+  const auto sent = std::max(node.entry_bytes_max, node.core.batch_bytes_max) + kRequestMargin;
   if (received < sent) {
     table.refuse(
         "max_request_bytes",

@@ -66,7 +66,7 @@ private:
     common.core.lease_timeout = std::chrono::nanoseconds{c.of(0.5) ? kElection : kElection / 2};
     common.core.commit_timeout = std::chrono::milliseconds{10};
     common.core.entries_max = static_cast<std::uint32_t>(1 + c.below(c.of(0.5) ? 3 : 64));
-    common.core.entry_bytes_max = 256 << c.below(8);
+    common.core.batch_bytes_max = 256 << c.below(8);
     common.core.pipeline_max = static_cast<std::uint32_t>(1 + c.below(16));
     common.core.trailing_entries = c.below(20);
     common.core.pre_vote = c.of(0.6);
