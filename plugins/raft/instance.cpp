@@ -163,7 +163,6 @@ void Instance::stop() {
 /// Whatever was posted before has run then.
 void Instance::pass_loops() {
   std::unique_lock lock{mutex_};
-  to_pass_ = 0;
   for (std::uint32_t loop = 0; loop < loops_.count(); ++loop) {
     const auto posted = loops_.post(loop, [this, loop] {
       if (loop == Node::kHome) node_.stop_timer();

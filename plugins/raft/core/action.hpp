@@ -71,6 +71,7 @@ struct Answer {
 /// Answer comes, read the bytes all the same and drop them.
 struct ReceiveSnapshot {
   RequestId request = 0;
+  SnapshotMeta meta;
 };
 
 /// What was received with `request` is not wanted any more.

@@ -23,18 +23,23 @@ void Core::verify(CallId call, Time now) {
   finish_reads();
 }
 
-bool Core::accepts(CallId call, Time now) {
+bool Core::leads_for(CallId call, Time now) {
   now_ = now;
   if (role_ != Role::Leader) {
     finish(call, Outcome::NotLeader);
   } else if (transfer_ || restore_) {
     finish(call, Outcome::Transferring);
-  } else if (calls_.size() + reads_.size() >= settings_.calls_max) {
-    finish(call, Outcome::Busy);
   } else {
     return true;
   }
   return false;
+}
+
+bool Core::accepts(CallId call, Time now) {
+  if (!leads_for(call, now)) return false;
+  const auto has_room = calls_.size() + reads_.size() < settings_.calls_max;
+  if (!has_room) finish(call, Outcome::Busy);
+  return has_room;
 }
 
 void Core::append_call(

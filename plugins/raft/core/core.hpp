@@ -276,7 +276,8 @@ private:
   void apply();
 
   // calls.cpp
-  [[nodiscard]] bool accepts(CallId call, Time now);
+  [[nodiscard]] bool leads_for(CallId call, Time now); ///< else it is finished
+  [[nodiscard]] bool accepts(CallId call, Time now);   ///< the same, and there is room for it
   void append_call(
       CallId call, raftwire::EntryType type, std::string_view data, std::string_view extensions);
   void append_own(raftwire::EntryType type, std::string_view data, std::string_view extensions);

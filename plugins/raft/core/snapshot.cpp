@@ -51,7 +51,7 @@ void Core::receive(RequestId request, const InstallSnapshotRequest& message, Tim
 
   const SnapshotMeta meta{message.last_index, message.last_term, std::move(*members), members_at};
   incoming_.insert_or_assign(request, IncomingSnapshot{message.term, meta});
-  actions_.push_back(ReceiveSnapshot{request});
+  actions_.push_back(ReceiveSnapshot{request, meta});
 }
 
 void Core::snapshot_failed(RequestId request, std::string_view error, Time now) {

@@ -23,7 +23,7 @@ std::string Core::successor(Time now) const {
 }
 
 void Core::transfer(CallId call, std::string_view server, Time now) {
-  if (!accepts(call, now)) return;
+  if (!leads_for(call, now)) return; // however many calls wait
   const auto target = server.empty() ? successor(now) : std::string{server};
   const auto* member = configurations_.latest().find(target);
   if (member == nullptr || !member->voter() || target == settings_.id) {

@@ -14,12 +14,12 @@ void Finished::tell() const {
   done(context, status, 0, {}, &why);
 }
 
-std::optional<CallId> Calls::add(Call call) {
+std::optional<CallId> Calls::add(Call call, bool own) {
   std::size_t bytes = 0;
   if (const auto* propose = std::get_if<Call::Propose>(&call.what)) {
     bytes = propose->data.size() + propose->extensions.size();
   }
-  if (calls_.size() >= most_ || bytes > kBytesMax - bytes_) return std::nullopt;
+  if ((calls_.size() >= most_ && !own) || bytes > kBytesMax - bytes_) return std::nullopt;
   const auto id = ++last_;
   bytes_ += bytes;
   const auto deadline = deadlines_.emplace_hint(deadlines_.end(), call.deadline, id);
@@ -32,9 +32,11 @@ Call* Calls::find(CallId id) noexcept {
   return at == calls_.end() ? nullptr : &at->second.call;
 }
 
-Call* Calls::find_restore() noexcept {
+Call* Calls::find_exclusive() noexcept {
   for (auto& [id, held] : calls_) {
-    if (std::holds_alternative<Call::Restore>(held.call.what)) return &held.call;
+    if (std::holds_alternative<Call::Restore>(held.call.what) ||
+        std::holds_alternative<Call::Transfer>(held.call.what))
+      return &held.call;
   }
   return nullptr;
 }

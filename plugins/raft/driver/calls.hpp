@@ -62,14 +62,14 @@ public:
 
   explicit Calls(std::size_t most) noexcept : most_{most} {}
 
-  /// Nullopt: there are too many.
-  [[nodiscard]] std::optional<CallId> add(Call call);
+  /// Nullopt: there are too many; never for one of the node's `own`, which are few.
+  [[nodiscard]] std::optional<CallId> add(Call call, bool own);
 
   /// Null when it has ended, of its time perhaps.
   [[nodiscard]] Call* find(CallId id) noexcept;
 
-  /// One that is a Call::Restore; null without any.
-  [[nodiscard]] Call* find_restore() noexcept;
+  /// A restore or a transfer, during which the core takes no other call; null without any.
+  [[nodiscard]] Call* find_exclusive() noexcept;
 
   /// It ends once `index` is applied.
   void await(CallId id, std::uint64_t index);

@@ -205,19 +205,7 @@ void Node::receive(std::vector<Incoming> requests) {
   turn([&](Core& core, Time time, Effects&) {
     for (auto& incoming : requests) {
       const auto id = ++last_request_;
-      Origin origin{std::move(incoming.from), incoming.slot};
-      if (const auto* snapshot = std::get_if<raftwire::InstallSnapshotRequest>(&incoming.request)) {
-        origin.announced.index = snapshot->last_index;
-        origin.announced.term = snapshot->last_term;
-        const auto bytes = std::as_bytes(
-            std::span{snapshot->version == 0 ? snapshot->peers : snapshot->configuration});
-        auto members = snapshot->version == 0 ? raftwire::decode_peers(bytes)
-                                              : raftwire::decode_configuration(bytes);
-        if (members) origin.announced.configuration = std::move(*members);
-        origin.announced.configuration_index =
-            snapshot->version == 0 ? snapshot->last_index : snapshot->configuration_index;
-      }
-      requests_.emplace(id, std::move(origin));
+      requests_.emplace(id, Origin{std::move(incoming.from), incoming.slot});
       core.receive(id, incoming.request, time);
     }
   });

@@ -185,7 +185,7 @@ public:
 
   /// The same, for good. A restore is abandoned if it can be, for a plugin that drains cannot dial;
   /// else it ends first: this server would contradict the next leader with a state that nobody
-  /// else has. [control]
+  /// else has. So does a transfer, beside which there can be no other. [control]
   void drain(std::function<void()> then);
 
   /// Throws Failure. [control]
@@ -200,7 +200,6 @@ private:
   struct Origin {
     std::shared_ptr<Requester> from;
     std::uint64_t slot;
-    SnapshotMeta announced{}; ///< of an InstallSnapshot
   };
 
   struct Delivery {
@@ -323,7 +322,7 @@ private:
   void tell_ended(const Effects& effects, std::unique_lock<std::mutex>& lock);
   void restore_received(std::unique_lock<std::mutex>& lock);
   void maybe_take_snapshot(std::unique_lock<std::mutex>& lock);
-  void refuse_snapshot_calls(Effects& effects);
+  void refuse_snapshot_calls(std::unique_lock<std::mutex>& lock);
   void snapshot_taken(
       const SnapshotMeta& meta, std::shared_ptr<const SnapshotFile> file, const std::string& error);
   void announce_saved();

@@ -65,8 +65,8 @@ void Node::carry_out(Answer& action, Effects&) {
 void Node::carry_out(ReceiveSnapshot& action, Effects&) {
   const auto& origin = requests_.at(action.request);
   for (const auto& [_, receipt] : receipts_) {
-    if (receipt->whole && receipt->meta.index == origin.announced.index &&
-        receipt->meta.term == origin.announced.term) {
+    if (receipt->whole && receipt->meta.index == action.meta.index &&
+        receipt->meta.term == action.meta.term) {
       return core_->snapshot_failed(action.request, "it is being restored already", now());
     }
   }
@@ -74,10 +74,10 @@ void Node::carry_out(ReceiveSnapshot& action, Effects&) {
     if (request != restored_ && request != installing_) receipt->cancelled = true;
   }
   auto receipt = std::make_shared<Receipt>();
-  receipt->meta = origin.announced;
+  receipt->meta = action.meta;
   receipts_[action.request] = receipt;
   // What is committed here already would be dropped after all.
-  if (origin.announced.index > core_->commit_index()) {
+  if (action.meta.index > core_->commit_index()) {
     files_.post([this, receipt] { begin_file(*receipt); });
   }
   deliver({origin.from, origin.slot, {}, action.request});
@@ -119,7 +119,7 @@ void Node::gather(const Replicate& message, Outgoing& into) {
 }
 
 void Node::carry_out(Send& action, Effects&) {
-  Outgoing out{action.id, std::move(action.server), std::move(action.address), {}, {}, {}};
+  Outgoing out{action.id, std::move(action.address), {}, {}, {}};
   if (const auto* entries = std::get_if<Replicate>(&action.message)) {
     gather(*entries, out);
   } else if (!std::holds_alternative<SendSnapshot>(action.message)) {

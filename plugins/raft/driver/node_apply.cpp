@@ -18,7 +18,8 @@ bool Node::machine_due() const {
   if (machine_runs_ || quiet_) return false;
   return !displaced_.empty() || (restored_ == 0 ? !to_restore_.empty() : install_written_) ||
          (restored_by_ && core_->halted()) ||
-         (machine_ != nullptr && !machine_error_.empty() && leadership_) ||
+         (machine_ != nullptr && !machine_error_.empty() &&
+          (leadership_ || !snapshot_calls_.empty())) ||
          (machine_usable() && !machine_placed_ && installed()) ||
          (machine_usable() && machine_placed_ &&
           (leadership_ || (!snapshot_calls_.empty() && !taking_snapshot_ && restored_ == 0) ||
@@ -53,7 +54,11 @@ void Node::run_machine(std::unique_lock<std::mutex>& lock) {
       machine->restored(true);
       const auto has = machine->applied();
       lock.lock();
-      if (machine == machine_) machine_has(has, index);
+      if (machine != machine_) return;
+      machine_has(has, index);
+      Effects effects;
+      calls_.passed(applied_, effects.finished);
+      tell_ended(effects, lock);
     } else {
       machine_placed_ = false; // it takes the file when its turn comes
       if (machine != nullptr) {
@@ -74,6 +79,7 @@ void Node::run_machine(std::unique_lock<std::mutex>& lock) {
     return;
   }
   if (!machine_error_.empty()) { // it answers on, and has to know who leads
+    refuse_snapshot_calls(lock);
     tell_leadership(lock);
     return;
   }
@@ -173,7 +179,7 @@ void Node::give_way() {
   const auto applies_nothing = !machine_error_.empty() || machine_left || disk_stands_still();
   if (!applies_nothing || leader_.role != Role::Leader || time < gives_way_after_) return;
   gives_way_after_ = time + kElections * settings_.core.election_timeout;
-  files_.post([this] { leave([] {}); });
+  static_cast<void>(loops_.post(kHome, [this] { leave([] {}); })); // which waits for no disk
 }
 
 void Node::tell_leadership(std::unique_lock<std::mutex>& lock) {
@@ -342,17 +348,15 @@ void Node::restore_received(std::unique_lock<std::mutex>& lock) {
 void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   const bool asked = !snapshot_calls_.empty();
   const auto taken = std::max(snapshot_ ? snapshot_->meta().index : 0, snapshot_tried_);
-  if (taking_snapshot_ || restored_ != 0 || machine_ == nullptr || !machine_placed_) return;
+  // One that has failed may have part of a batch in its state, behind applied_.
+  if (taking_snapshot_ || restored_ != 0 || !machine_usable() || !machine_placed_) return;
   if (!asked && applied_ < taken + settings_.snapshot_threshold) return;
 
   Effects effects;
   // The core may not know yet of the latest.
   const auto have = snapshot_ ? snapshot_->meta().index : 0;
-  // One that has failed may have part of a batch in its state, behind applied_.
-  const auto point =
-      applied_ > have && machine_usable() ? core_->snapshot_point(applied_) : std::nullopt;
+  const auto point = applied_ > have ? core_->snapshot_point(applied_) : std::nullopt;
   if (!point) {
-    if (!machine_usable()) refuse_snapshot_calls(effects);
     for (const auto call : std::exchange(snapshot_calls_, {})) {
       if (have == applied_ && have != 0) {
         calls_.finish(call, SY_OK, have, {}, effects.finished);
@@ -361,15 +365,11 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
             call,
             SY_RAFT_NOT_NOW,
             0,
-            "nothing is applied yet that a snapshot could hold",
+            "the state machine is not yet where a snapshot can be taken: try again soon",
             effects.finished);
       }
     }
-    snapshot_tried_ = applied_;
-    lock.unlock();
-    after_turn(effects);
-    lock.lock();
-    return;
+    return tell_ended(effects, lock);
   }
   const auto machine = Machine::held(machine_);
   if (!machine) {
@@ -414,10 +414,12 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   lock.lock();
 }
 
-void Node::refuse_snapshot_calls(Effects& effects) {
+void Node::refuse_snapshot_calls(std::unique_lock<std::mutex>& lock) {
+  Effects effects;
   const auto why = "nothing is applied any more: " + machine_error_;
   for (const auto call : std::exchange(snapshot_calls_, {}))
     calls_.finish(call, SY_INTERNAL, 0, why, effects.finished);
+  tell_ended(effects, lock);
 }
 
 /// Without a file `error` says why; empty: the state machine leaves, and the next one is asked.
@@ -430,7 +432,6 @@ void Node::snapshot_taken(
     work_.notify_one();
     if (closed()) return;
     const auto calls = std::exchange(captured_for_, {});
-    if (!machine_error_.empty()) refuse_snapshot_calls(effects);
     if (!file && error.empty()) {
       snapshot_tried_ = 0;
       for (const auto call : calls)
@@ -449,7 +450,8 @@ void Node::snapshot_taken(
         announce_saved();
       }
       if (outdated) {
-        files_.post([this, name = outdated->name()] { static_cast<void>(disk_->remove(name)); });
+        files_.post(
+            [this, old = std::move(outdated)] { static_cast<void>(disk_->remove(old->name())); });
       }
       for (const auto call : calls)
         calls_.finish(call, SY_OK, meta.index, {}, effects.finished);
@@ -463,7 +465,8 @@ void Node::snapshot_taken(
 void Node::announce_saved() {
   if (!unannounced_) return;
   if (machine_ && machine_->persistent() && machine_durable_ < unannounced_->index) return;
-  known_snapshot_ = snapshot_;
+  // To close the last descriptor of a removed file frees its blocks, which takes time.
+  files_.post([old = std::exchange(known_snapshot_, snapshot_)] {});
   core_->snapshot_saved(*std::exchange(unannounced_, {}), now());
 }
 

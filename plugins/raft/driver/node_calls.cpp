@@ -18,7 +18,7 @@ sy_status Node::add_call(Call call, bool own) {
   {
     const std::lock_guard lock{mutex_};
     if (closed() || (refusing_ && !own)) return SY_CANCELLED;
-    const auto id = calls_.add(std::move(call));
+    const auto id = calls_.add(std::move(call), own);
     if (!id) return SY_LIMIT;
     new_calls_.push_back(*id);
     if (new_calls_.size() > 1) return SY_OK;
@@ -161,23 +161,19 @@ void Node::drain(std::function<void()> then) {
   turn([this](Core& core, Time, Effects&) {
     draining_ = true;
     core.abandon_restore();
-    for (const auto& [request, receipt] : receipts_) { // or it would be read to its end, in vain
-      if (receipt->call && request != restored_ && request != installing_)
-        receipt->cancelled = true;
-    }
   });
   std::unique_lock lock{mutex_};
-  auto* restore = calls_.find_restore();
-  if (restore == nullptr) {
+  auto* first = calls_.find_exclusive();
+  if (first == nullptr) {
     lock.unlock();
     return leave(std::move(then));
   }
-  restore->context = new Awaited{*this, restore->done, restore->context, std::move(then)};
-  restore->done = [](void* context,
-                     sy_status status,
-                     std::uint64_t index,
-                     sy_bytes result,
-                     const sy_error* error) {
+  first->context = new Awaited{*this, first->done, first->context, std::move(then)};
+  first->done = [](void* context,
+                   sy_status status,
+                   std::uint64_t index,
+                   sy_bytes result,
+                   const sy_error* error) {
     const std::unique_ptr<Awaited> self{static_cast<Awaited*>(context)};
     self->done(self->context, status, index, result, error);
     self->node.drain(std::move(self->then));

@@ -105,6 +105,9 @@ void Node::go_on() {
     outgoing_.clear();
     core.failed_all(time);
     drop_receipts(core, time, effects);
+    if (taking_snapshot_) return;
+    for (const auto call : std::exchange(captured_for_, {})) // it was written when nobody listened
+      calls_.finish(call, SY_AGAIN, 0, "this server was to be replaced", effects.finished);
   });
   home_turn();
 }

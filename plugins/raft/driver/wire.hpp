@@ -20,7 +20,6 @@ enum class Lane : std::uint8_t {
 /// A request that the core wants sent.
 struct Outgoing {
   SendId id = 0;
-  std::string server;
   std::string address;
   Message message;
   Bytes bytes;                    ///< encoded, unless it has to be read from the disk first

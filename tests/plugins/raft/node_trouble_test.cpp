@@ -123,6 +123,24 @@ protected:
     return open_latest_snapshot(**open_directory(directory), where).value();
   }
 
+  /// Leads one that agrees to everything; `one` has applied "a".
+  void lead_an_agreeable_one(const NodeSettings& with) {
+    node = std::make_unique<Node>(Host{host.get()}, metrics, with, agreeable);
+    agreeable.node = node.get();
+    node->begin(founders(2));
+    node->bind(one.machine());
+    ASSERT_TRUE(adds_nonvoter("s3"));
+    EXPECT_EQ(apply("a"), "1");
+  }
+
+  /// True from when the drain is over.
+  [[nodiscard]] std::shared_ptr<const std::atomic<bool>> drain() {
+    const auto drained = std::make_shared<std::atomic<bool>>(false);
+    node->drain([drained] { *drained = true; });
+    host.on_loop(0, [] {}); // the core has its call now
+    return drained;
+  }
+
   Silent silent;
   Agreeable agreeable;
 };
@@ -276,6 +294,8 @@ TEST_F(RaftTrouble, LetsAnotherServerLeadWhenItCanApplyNothing) {
   node = std::make_unique<Node>(Host{host.get()}, metrics, settings(), agreeable);
   agreeable.node = node.get();
   node->begin(founders(2));
+  std::promise<void> idle; // also when it is a disk that the thread of the files waits for
+  node->files().post([until = idle.get_future().share()] { until.wait(); });
   one.says = SY_INTERNAL;
   node->bind(one.machine());
   EXPECT_TRUE(comes([&] {
@@ -373,18 +393,12 @@ TEST_F(RaftTrouble, DrainsWithoutAStateThatNobodyElseWouldGet) {
 }
 
 TEST_F(RaftTrouble, HandsNothingOverWhileAStateIsOnItsWay) {
-  node = std::make_unique<Node>(Host{host.get()}, metrics, settings(), agreeable);
-  agreeable.node = node.get();
-  node->begin(founders(2));
-  node->bind(one.machine());
-  ASSERT_TRUE(adds_nonvoter("s3"));
-  EXPECT_EQ(apply("a"), "1");
+  lead_an_agreeable_one(settings());
   agreeable.silent = true;
   auto restored = begin_call(Call::Restore{file_of("another book"), 100});
   ASSERT_TRUE(comes([&] { return one.restored().second > 100; }));
 
-  const auto drained = std::make_shared<std::atomic<bool>>(false);
-  node->drain([drained] { *drained = true; });
+  const auto drained = drain();
   EXPECT_NE(begin_call(Call::Transfer{"nobody"}).get().status, SY_RAFT_TRANSFERRING);
   EXPECT_FALSE(*drained);
   EXPECT_TRUE(comes([&] { // until its lease has run out
@@ -392,6 +406,43 @@ TEST_F(RaftTrouble, HandsNothingOverWhileAStateIsOnItsWay) {
     return drained->load();
   }));
   EXPECT_NE(restored.get().status, SY_OK);
+}
+
+TEST_F(RaftTrouble, HandsOverHoweverManyCallsWait) {
+  auto few = settings();
+  few.core.calls_max = 1;
+  lead_an_agreeable_one(few);
+  agreeable.silent = true;
+  const auto waits = begin_call(Call::Barrier{});
+  host.on_loop(0, [] {});
+  EXPECT_FALSE(*drain());
+}
+
+TEST_F(RaftTrouble, DrainsOnlyAfterATransferThatHasBegun) {
+  lead_an_agreeable_one(settings());
+  agreeable.silent = true;
+  auto transfer = begin_call(Call::Transfer{"s2"});
+  const auto drained = drain();
+  EXPECT_FALSE(*drained);
+  EXPECT_TRUE(comes([&] {
+    host.advance(kSecond);
+    return drained->load();
+  }));
+  EXPECT_NE(transfer.get().status, SY_OK);
+}
+
+TEST_F(RaftTrouble, TellsWhoWaitsForASnapshotThatNoStateMachineHasComeToItsPlace) {
+  lead_with_one();
+  restart();
+  std::filesystem::remove_all(directory); // so it is of another log
+  node->begin({});
+  std::unique_lock asked{one.asked};
+  node->bind(one.machine());
+  auto snapshot = begin_call(Call::Snapshot{});
+  host.on_loop(0, [] {});
+  asked.unlock();
+  ASSERT_EQ(snapshot.wait_for(60s), std::future_status::ready);
+  EXPECT_THAT(snapshot.get().error, testing::HasSubstr("but the log ends at"));
 }
 
 /// A server to which "s2" sends snapshots.
