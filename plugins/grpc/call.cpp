@@ -447,15 +447,14 @@ void Call::end() {
     auto& send = operations[count++] = operation(GRPC_OP_SEND_MESSAGE);
     send.data.send_message.send_message = response_.get();
   }
-  const auto details = slice_of(end_.message);
+  auto details = slice_of(end_.message);
   auto trailers = std::move(end_.trailers); // the call may be gone once the last has begun
-  auto text = details;
   auto& last = operations[count++] = operation(GRPC_OP_SEND_STATUS_FROM_SERVER);
   last.data.send_status_from_server = {
       .trailing_metadata_count = trailers.size(),
       .trailing_metadata = trailers.data(),
       .status = end_.code,
-      .status_details = end_.message.empty() ? nullptr : &text};
+      .status_details = end_.message.empty() ? nullptr : &details};
   run(std::span{operations}.first(count), ending_);
   release_all(trailers);
   grpc_slice_unref(details);

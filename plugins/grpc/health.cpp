@@ -1,6 +1,7 @@
 #include <switchyard/bytes.hpp>
 
 #include <plugins/grpc/health.hpp>
+#include <plugins/grpc/service_table.hpp>
 
 #include <grpc/health/v1/health.pb.h>
 
@@ -30,13 +31,6 @@ std::string response(int state) {
   HealthCheckResponse made;
   made.set_status(static_cast<HealthCheckResponse::ServingStatus>(state));
   return made.SerializeAsString();
-}
-
-std::uint32_t where_of(sy_grpc_call* call) {
-  sy_grpc_call_info info{};
-  info.struct_size = sizeof info;
-  call->api->describe(call, &info);
-  return info.external != 0 ? SY_GRPC_ON_EXTERNAL : SY_GRPC_ON_INTERNAL;
 }
 
 void finish(sy_grpc_call* call, sy_grpc_code code, std::string_view text, sy_bytes message = {}) {

@@ -66,7 +66,7 @@ inflate(const grpc_byte_buffer& message, std::size_t most, std::size_t& made) {
     status = ::inflate(&stream, Z_NO_FLUSH); // Z_BUF_ERROR: cut short
     made = stream.total_out;
   }
-  if (status != Z_STREAM_END || stream.avail_in != 0) return GRPC_STATUS_INTERNAL;
+  if (status != Z_STREAM_END || stream.total_in != slices.length) return GRPC_STATUS_INTERNAL;
   if (stream.total_out > most) return GRPC_STATUS_RESOURCE_EXHAUSTED;
   pieces.cut_last(kPiece - stream.avail_out);
   return pieces.message();

@@ -42,8 +42,9 @@ public:
   void remove(LiveCall& call) noexcept;
 
   /// Asks every stream to end soon, and every unary call too if `unary`. A unary call ends by
-  /// itself in most cases; a stream may live for as long as its client. `unary` comes later: by
-  /// then a stream that was asked and whose client takes nothing is cut.
+  /// itself in most cases; a stream may live for as long as its client. `unary` comes later, and is
+  /// a look for cut_if_stuck(): the host repeats it for a registrant that goes. The plugin's own
+  /// drain looks once, and leaves what is stuck to its deadline.
   void ask(bool unary);
 
   /// The same for calls through `registration` only.

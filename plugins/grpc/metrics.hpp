@@ -26,8 +26,8 @@ public:
     if (failed) failures_.add(1);
   }
 
-  /// To a method that is not there.
-  void call_missed() const noexcept {
+  /// To a method that is not there, or not for its caller.
+  void call_refused() const noexcept {
     calls_.add(1);
     failures_.add(1);
   }

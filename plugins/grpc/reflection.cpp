@@ -1,6 +1,7 @@
 #include <switchyard/bytes.hpp>
 
 #include <plugins/grpc/reflection.hpp>
+#include <plugins/grpc/service_table.hpp>
 
 #include <grpc/reflection/v1/reflection.pb.h>
 
@@ -11,6 +12,7 @@
 #include <limits>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <utility>
 
 namespace switchyard::grpc {
@@ -61,17 +63,17 @@ struct Reflection::Answering {
 
   void extensions(const std::string& type) {
     bool known = false;
-    std::map<std::int32_t, bool> numbers; // ascending, each once
+    std::set<std::int32_t> numbers;
     any([&](const DescriptorSet& set) {
       known = known || set.file_of_symbol(type) != nullptr;
       for (const auto number : set.extensions_of(type))
-        numbers.emplace(number, true);
+        numbers.insert(number);
       return false;
     });
     if (!known && numbers.empty()) return fail(SY_GRPC_NOT_FOUND, type + " is not known here");
     auto& all = *response.mutable_all_extension_numbers_response();
     all.set_base_type_name(type);
-    for (const auto& [number, there] : numbers)
+    for (const auto number : numbers)
       all.add_extension_number(number);
   }
 
@@ -167,10 +169,7 @@ public:
 private:
   Conversation(const Reflection& reflection, sy_grpc_call* call)
       : reflection_{reflection}, call_{call} {
-    sy_grpc_call_info info{};
-    info.struct_size = sizeof info;
-    call->api->describe(call, &info);
-    where_ = info.external != 0 ? SY_GRPC_ON_EXTERNAL : SY_GRPC_ON_INTERNAL;
+    where_ = where_of(call);
   }
 
   void ask() {

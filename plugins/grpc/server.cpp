@@ -117,6 +117,7 @@ void Server::begin(Incoming incoming) {
   incoming.note_peer();
   if (!may_call(incoming)) {
     constexpr const char* kForbidden = "invalid permissions to the specified endpoint";
+    environment_.metrics.call_refused();
     return Refusal::start(pending_, std::move(incoming), GRPC_STATUS_PERMISSION_DENIED, kForbidden);
   }
   MethodUse method;
@@ -125,7 +126,7 @@ void Server::begin(Incoming incoming) {
   if (missing.empty()) {
     Call::start(environment_, pending_, std::move(incoming), external_, std::move(method));
   } else {
-    environment_.metrics.call_missed();
+    environment_.metrics.call_refused();
     Refusal::start(pending_, std::move(incoming), GRPC_STATUS_UNIMPLEMENTED, missing);
   }
 }

@@ -16,6 +16,14 @@
 
 namespace switchyard::grpc {
 
+/// On which of the two servers a call has come: SY_GRPC_ON_….
+[[nodiscard]] inline std::uint32_t where_of(sy_grpc_call* call) {
+  sy_grpc_call_info info{};
+  info.struct_size = sizeof info;
+  call->api->describe(call, &info);
+  return info.external != 0 ? SY_GRPC_ON_EXTERNAL : SY_GRPC_ON_INTERNAL;
+}
+
 /// A method for one call. While it is held the registrant stays.
 class MethodUse {
 public:
