@@ -36,10 +36,7 @@ json::object describe(const messages::Peering& peering, std::chrono::seconds now
       {"state", state_name(peering.state())},
       {"dials", dials(peering)},
       {"datacenter", peering.remote().datacenter()},
-      {"addresses",
-       strings(
-           peering.manualserveraddresses().empty() ? peering.peerserveraddresses()
-                                                   : peering.manualserveraddresses())},
+      {"addresses", strings(addresses_in(peering))},
       {"imported", strings(stream.importedservices())},
       {"exported", strings(stream.exportedservices())}};
   const auto since = [&](const char* key, bool known, const google::protobuf::Timestamp& time) {

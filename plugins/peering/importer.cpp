@@ -102,7 +102,7 @@ Task<Outcome> Importer::apply(peerstream::Exchange::Arrival arrival) {
   case peerstream::Kind::TrustBundle: return apply_bundle(std::move(arrival.content));
   case peerstream::Kind::ServerAddresses: return apply_addresses(std::move(arrival.content));
   }
-  return apply_names({});
+  throw Failure{SY_INVALID, "a resource of no known kind"};
 }
 
 Task<Outcome> Importer::apply_service(std::string name, std::string content) {

@@ -1,6 +1,9 @@
 #include <plugins/peering/commands.hpp>
 #include <plugins/peering/instance.hpp>
 
+#include <future>
+#include <memory>
+
 namespace switchyard::peering {
 namespace {
 
@@ -63,6 +66,10 @@ void Instance::leave() {
 
 void Instance::stop() {
   leave();
+  // Or a look that is still before that would begin what nobody waits for.
+  const auto left = std::make_shared<std::promise<void>>();
+  const auto has_left = left->get_future();
+  if (server_.worker().post([left] { left->set_value(); })) has_left.wait();
   services_.clear();
   server_.background().wait();
   server_.worker().end();

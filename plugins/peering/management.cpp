@@ -191,7 +191,7 @@ Management::establish(messages::EstablishRequest request) const {
     const auto outcome = co_await keep_secret(peering.id(), *token, request, *secret);
     if (outcome) co_return messages::EstablishResponse{};
     if (outcome.status == SY_NOT_FOUND) co_return GrpcStatus{SY_GRPC_ABORTED, outcome.error, {}};
-    if (server_.leaves() || Workers::Clock::now() > deadline)
+    if (!outcome.may_pass() || server_.leaves() || Workers::Clock::now() > deadline)
       co_return failed(
           {outcome.status, outcome.error + "; the token is spent: generate a new one"});
     co_await server_.pause(kPause);
@@ -353,7 +353,7 @@ Management::exchange(messages::Peering peering, peerstream::Token token) const {
       co_return GrpcStatus{
           status.code, "a new peering token must be generated: " + status.message, {}};
     const auto each_asked = next + 1 >= std::min(addresses.size(), kAddressesAsked);
-    if (each_asked && Workers::Clock::now() + kPause > limit)
+    if (server_.leaves() || (each_asked && Workers::Clock::now() + kPause > limit))
       co_return GrpcStatus{
           status.code, "cannot exchange the secret of the token: " + status.message, {}};
     co_await server_.pause(kPause);

@@ -19,6 +19,12 @@ struct Outcome {
   }
 
   explicit operator bool() const noexcept { return status == SY_OK; }
+
+  /// Whether it has failed, and the same may do better later.
+  [[nodiscard]] bool may_pass() const noexcept {
+    return status != SY_OK && status != SY_INVALID && status != SY_REFUSED &&
+           status != SY_UNSUPPORTED;
+  }
 };
 
 } // namespace switchyard::peering

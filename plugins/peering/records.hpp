@@ -72,9 +72,15 @@ private:
   const CatalogState& catalog_;
 };
 
+/// Where a peering is dialled: the addresses an operator has given, or those its servers tell of.
+[[nodiscard]] inline const auto& addresses_in(const messages::Peering& peering) {
+  return peering.manualserveraddresses().empty() ? peering.peerserveraddresses()
+                                                 : peering.manualserveraddresses();
+}
+
 /// True at the end that connects to the other.
 [[nodiscard]] inline bool dials(const messages::Peering& peering) noexcept {
-  return !peering.peerserveraddresses().empty() || !peering.manualserveraddresses().empty();
+  return !addresses_in(peering).empty();
 }
 
 /// In lower case, as names of peerings and services are looked up.

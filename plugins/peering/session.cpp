@@ -11,12 +11,6 @@ constexpr int kAttempts = 4;                 // to write to it, each after twice
 constexpr std::chrono::seconds kLinger{10};  // for taking why it ends
 constexpr std::chrono::minutes kSilence{10}; // until one that goes on to talk has to be silent
 
-/// Whether the same may do better later.
-bool may_pass(const Outcome& outcome) {
-  return !outcome && outcome.status != SY_INVALID && outcome.status != SY_REFUSED &&
-         outcome.status != SY_UNSUPPORTED;
-}
-
 } // namespace
 
 Session::Session(Server& server, const messages::Peering& peering)
@@ -41,7 +35,7 @@ void Session::resign(const std::string& leader) {
 }
 
 void Session::leave() {
-  exchange_.fail(peerstream::kUnavailable, "the server leaves: dial again");
+  exchange_.fail(peerstream::kUnavailable, kLeaves);
   give_up_after(kLinger / 2); // the host waits no longer than kLinger
   spoken_.give();
 }
@@ -106,7 +100,7 @@ Task<Outcome> Session::apply(peerstream::Exchange::Arrival arrival) {
     } catch (const Failure& failure) {
       outcome = {failure.status(), failure.what()};
     }
-    if (!may_pass(outcome)) break;
+    if (!outcome.may_pass()) break;
   }
   co_return outcome;
 }

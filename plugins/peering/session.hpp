@@ -78,6 +78,9 @@ public:
   /// heartbeats.
   static constexpr std::chrono::seconds kPatience{20};
 
+  /// What the other side is told by a version of the plugin that goes.
+  static constexpr const char* kLeaves = "the server leaves: dial again";
+
   /// For whoever asks what the stream does.
   [[nodiscard]] const messages::StreamStatus& status() const noexcept { return status_; }
 

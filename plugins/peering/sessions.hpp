@@ -6,6 +6,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,9 +50,11 @@ public:
     entry.failed = failed;
   }
 
-  /// What was is of no interest any more.
-  void forget() {
-    std::erase_if(entries_, [](const auto& entry) { return entry.second.session == nullptr; });
+  /// What was is of no interest any more, but of the peerings with these ids.
+  void forget_but(const std::set<std::string>& ids) {
+    std::erase_if(entries_, [&](const auto& entry) {
+      return entry.second.session == nullptr && !ids.contains(entry.first);
+    });
   }
 
   /// Says in `peering` what its stream does.

@@ -16,12 +16,6 @@ constexpr std::chrono::seconds kAfterFailure{5};   // of a command
 constexpr std::chrono::seconds kStatusLimit{1};
 constexpr std::chrono::seconds kMoment{1};
 
-/// Where a peering is dialled: the addresses an operator has given, or those its servers tell of.
-const auto& addresses_in(const messages::Peering& peering) {
-  return peering.manualserveraddresses().empty() ? peering.peerserveraddresses()
-                                                 : peering.manualserveraddresses();
-}
-
 } // namespace
 
 void Upkeep::look_soon() {
@@ -34,7 +28,7 @@ void Upkeep::look() {
     const auto leader = server_.leader();
     for (const auto& [_, session] : sessions_.all())
       session->resign(leader);
-    sessions_.forget();
+    sessions_.forget_but({});
     clean_.clear();
     return wake_all();
   }
@@ -46,6 +40,7 @@ void Upkeep::look() {
     look_at(peering);
   }
   std::erase_if(clean_, [&](const auto& each) { return !known.contains(each.first); });
+  sessions_.forget_but(known);
   for (const auto& [id, session] : sessions_.all()) {
     if (!known.contains(id)) session->terminate();
     session->look();
@@ -187,7 +182,7 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
 Task<> Upkeep::ended(std::string id, const Session& session, peerstream::Exchange::End end) {
   using Why = peerstream::Exchange::End::Why;
   sessions_.leave(id, session, end.why == Why::Failed);
-  if (end.why != Why::Terminated) co_return;
+  if (end.why != Why::Terminated || has_new_secret(id)) co_return;
   messages::PeeringTerminateByIDRequest request;
   request.set_id(id);
   auto known = written(id);
@@ -200,6 +195,19 @@ Task<> Upkeep::ended(std::string id, const Session& session, peerstream::Exchang
     const auto now = written(id);
     if (known && now && *known != *now) co_return; // it has been established again
     if (!known) known = now;
+  }
+}
+
+/// Whether a peering that is dialled has been established again since: what the other side has
+/// ended is not that one.
+bool Upkeep::has_new_secret(const std::string& id) const {
+  const auto dialled = dialled_.find(id);
+  if (dialled == dialled_.end()) return false;
+  try {
+    const auto secret = secret_of(server_.records().peering(id));
+    return !secret.empty() && secret != dialled->second.secret;
+  } catch (const Failure&) {
+    return false;
   }
 }
 

@@ -44,6 +44,7 @@ private:
   void wake_all();
   void look_at(const messages::Peering& peering);
   [[nodiscard]] std::string secret_of(const std::optional<messages::Peering>& peering) const;
+  [[nodiscard]] bool has_new_secret(const std::string& id) const;
   [[nodiscard]] std::optional<std::uint64_t> written(const std::string& id) const;
   Task<> dial(std::string id);
   Task<> stay_connected(std::string id);

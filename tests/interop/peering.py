@@ -5,6 +5,7 @@ import base64
 import concurrent.futures
 import itertools
 import json
+import select
 import socket
 import threading
 import time
@@ -89,6 +90,20 @@ class Peering(Peered):
         silent = ["{}:{}".format(*self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()) for _ in range(2)]
         token = here.ask("GenerateToken", PeerName="there", ServerExternalAddresses=[*silent, here.members[0].external]).PeeringToken
         there.ask("Establish", PeerName="here", PeeringToken=token)
+
+    def test_no_swap_waits_for_all_the_silent_servers_of_a_token(self):
+        here, there = self.clusters()
+        silent = [self.enterContext(socket.create_server(("127.0.0.1", 0))) for _ in range(8)]
+        addresses = ["{}:{}".format(*each.getsockname()) for each in silent]
+        token = here.ask("GenerateToken", PeerName="there", ServerExternalAddresses=addresses).PeeringToken
+        there.ask("PeeringList")  # it leads
+        control = "--socket", there.members[0].server.socket
+        with concurrent.futures.ThreadPoolExecutor() as beside:
+            establishing = beside.submit(command, "peering", "establish", "here", *control, said=token, expected=1)
+            self.assertTrue(select.select(silent[:1], [], [], STEP)[0])
+            command("plugin", "swap", "peering", *control)
+            self.assertIn("cannot exchange the secret", establishing.result())
+        self.assertFalse(select.select(silent[-1:], [], [], 0)[0], "the last one was dialled")
 
     def test_a_deleted_peering_leaves_nothing(self):
         for deletes_there in (False, True):
@@ -187,6 +202,15 @@ class Operators(Peered):
         self.assertEqual(self.ask(here, "read", "nobody", expected=1), "switchyard: no peer is named 'nobody'\n")
         self.assertIn("--yes", self.ask(there, "delete", "here", expected=2))
         self.assertTrue(self.ask(there, "delete", "here", "--yes").endswith("here: gone\n"))
+
+    def test_no_word_of_a_peer_steers_the_terminal(self):
+        here, there = self.clusters()
+        token = json.loads(base64.b64decode(here.ask("GenerateToken", PeerName="there").PeeringToken))
+        token["Remote"]["Datacenter"] = "dc\x1b[2J"
+        token["EstablishmentSecret"] = str(uuid.uuid4())  # the record stays as the token has made it
+        self.refused(grpc.StatusCode.PERMISSION_DENIED, there.ask, "Establish", PeerName="here", PeeringToken=base64.b64encode(json.dumps(token).encode()).decode())
+        for words in ("list",), ("read", "here"):
+            self.assertIn("dc [2J", self.ask(there.members[0], *words))
 
     def test_services_are_exported_and_taken_back(self):
         here, there = self.clusters()
