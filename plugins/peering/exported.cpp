@@ -111,8 +111,9 @@ Exported exported_to(std::span<const std::byte> entry, std::string_view peer) {
 
 std::set<std::string> consumers_of(std::span<const std::byte> entry, std::string_view service) {
   std::set<std::string> peers;
+  if (fold(service) == kServers) return peers;
   each_consumer(entry, [&](std::string_view name, std::string_view peer) {
-    if (name == service || name == kWildcard) peers.emplace(peer);
+    if (fold(name) == fold(service) || name == kWildcard) peers.emplace(fold(peer));
   });
   return peers;
 }

@@ -30,7 +30,7 @@ struct Exported {
 /// `entry` is msgpack, empty where there is none. What is not as it should be is passed over.
 [[nodiscard]] Exported exported_to(std::span<const std::byte> entry, std::string_view peer);
 
-/// The names of peers that a service is shared with.
+/// The names of peers that a service is shared with, in lower case.
 [[nodiscard]] std::set<std::string>
 consumers_of(std::span<const std::byte> entry, std::string_view service);
 

@@ -56,7 +56,9 @@ TEST(PeeringExported, IsWhatTheEntrySaysOfThePeer) {
   EXPECT_EQ(exported_to(bytes, "north"), Exported{});
   EXPECT_EQ(exported_to({}, "west"), Exported{});
   EXPECT_EQ(exported_to(entry({service("*", {"west"})}), "west"), (Exported{{}, true}));
-  EXPECT_THAT(consumers_of(bytes, "web"), ElementsAre("West", "east"));
+  EXPECT_THAT(consumers_of(bytes, "Web"), ElementsAre("east", "west"));
+  EXPECT_THAT(consumers_of(entry({service("*", {"west", "West"})}), "web"), ElementsAre("west"));
+  EXPECT_THAT(consumers_of(entry({service("*", {"west"})}), "consul"), ElementsAre());
 }
 
 TEST(PeeringExported, SumsUpTheChecksOfAnInstance) {
