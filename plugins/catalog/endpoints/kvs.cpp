@@ -72,12 +72,8 @@ void apply(
     Server& server, const CallPointer& call, consul::KVSRequest& request, Router::Here here) {
   auto& entry = request.dir_ent;
   if (entry.key.empty() && request.op != "delete-tree") throw Refusal{"Must provide key"};
-  if (request.op == "lock") {
-    if (!server.machine()) return server.held_calls().take(call);
-    if (server.lock_delays().has(entry.key, LockDelays::Clock::now())) {
-      return reply_boolean(*call, false);
-    }
-  }
+  if (request.op == "lock" && server.lock_delays().has(entry.key, LockDelays::Clock::now()))
+    return reply_boolean(*call, false);
   server.propose(
       call,
       command(CommandType::Kvs, request),

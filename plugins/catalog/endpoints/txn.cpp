@@ -48,7 +48,6 @@ consul::List<consul::TxnError> prepare_all(Operations& operations, const LockDel
 
 void apply(
     Server& server, const CallPointer& call, consul::TxnRequest& request, Router::Here here) {
-  if (!server.machine()) return server.held_calls().take(call);
   if (!request.ops) request.ops.emplace();
   consul::TxnResponse refused;
   refused.errors = prepare_all(request.ops, server.lock_delays());

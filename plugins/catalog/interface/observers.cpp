@@ -6,8 +6,6 @@
 namespace switchyard::catalog {
 namespace {
 
-// A watch from now on: what is read after it was made has everything before.
-
 Interest interest_in(std::string_view tables) {
   Interest interest;
   while (!tables.empty()) {
@@ -50,7 +48,7 @@ void Observers::bind(
 
 void Observers::unbind(sy_registration* registration) {
   const std::lock_guard lock{mutex_};
-  remove(bound_, registration);
+  remove(registration);
 }
 
 void Observers::exchange(std::span<sy_registration* const> gone, std::span<const sy_binding> come) {
@@ -69,7 +67,7 @@ void Observers::exchange(std::span<sy_registration* const> gone, std::span<const
           SY_EXISTS, "another observer is called '" + std::string{view(binding.key)} + "'"};
     }
     for (auto* const registration : gone)
-      remove(bound_, registration);
+      remove(registration);
     bound_ = std::move(bound);
   }
   for (const auto& observer : added)
@@ -91,8 +89,8 @@ Observers::made(const sy_catalog_observer& entry, sy_registration* registration)
 }
 
 /// Nothing that has not begun yet is told through it.
-void Observers::remove(Bound& bound, sy_registration* registration) {
-  std::erase_if(bound, [&](const auto& each) {
+void Observers::remove(sy_registration* registration) {
+  std::erase_if(bound_, [&](const auto& each) {
     auto& [_, observer] = each;
     if (observer->registration != registration) return false;
     const std::lock_guard lock{observer->mutex};

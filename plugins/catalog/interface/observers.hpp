@@ -44,7 +44,7 @@ private:
   using Bound = std::map<std::string, Shared, std::less<>>;
 
   [[nodiscard]] Shared made(const sy_catalog_observer& entry, sy_registration* registration) const;
-  static void remove(Bound& bound, sy_registration* registration);
+  void remove(sy_registration* registration);
   void wake(const Shared& observer);
   void tell(const Shared& observer);
 

@@ -1,4 +1,5 @@
 #include <plugins/catalog/machine/lock_delays.hpp>
+#include <plugins/catalog/state/sessions.hpp>
 #include <proto/msgpack/reader.hpp>
 #include <proto/msgpack/writer.hpp>
 
@@ -10,9 +11,6 @@ namespace switchyard::catalog {
 namespace {
 
 constexpr std::size_t kSavedMax = 100'000;
-
-// No session asks for a longer one. Source: Consul 1.8.7.
-constexpr std::chrono::seconds kDelayMax{60};
 
 std::filesystem::path file_in(const std::string& directory) {
   return std::filesystem::path{directory} / "lock-delays";
@@ -43,7 +41,8 @@ void LockDelays::load(std::span<const std::byte> saved, Clock::time_point now) {
     const auto key = reader.string();
     const std::chrono::nanoseconds delay{reader.signed_integer()};
     if (reader.progress() != msgpack::Progress::Good) return;
-    if (delay > delay.zero() && delay <= kDelayMax) ends_[std::string{key}] = now + delay;
+    if (delay > delay.zero() && delay <= sessions::kLockDelayMax)
+      ends_[std::string{key}] = now + delay;
   }
 }
 

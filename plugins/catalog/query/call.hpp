@@ -49,10 +49,6 @@ public:
     if (auto answer = take()) std::move(*answer).fail(text);
   }
 
-  void reject(std::string_view text) {
-    if (auto answer = take()) std::move(*answer).reject(text);
-  }
-
   /// Ends it without an answer: nobody knows whether something has happened.
   void abandon() { static_cast<void>(take()); }
 

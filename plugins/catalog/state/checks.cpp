@@ -28,15 +28,6 @@ std::string status_key(std::string_view status, std::string_view node, std::stri
   return Key{Table::ChecksOfStatus, {status, fold(node)}, fold(check)}.bytes();
 }
 
-List below(const Reader& reader, std::string_view prefix) {
-  List checks;
-  reader.scan(prefix, [&](std::string_view, std::string_view record) {
-    checks.push_back(read_record<consul::HealthCheck>(record));
-    return true;
-  });
-  return checks;
-}
-
 /// Adds the check whose key is that of a table by `node`.
 void add(const Reader& reader, std::string_view node, std::string_view check, List& checks) {
   if (auto found = get(reader, node, check)) checks.push_back(*std::move(found));
@@ -87,11 +78,11 @@ get(const Reader& reader, std::string_view node, std::string_view check) {
 }
 
 List list(const Reader& reader) {
-  return below(reader, Key{Table::Checks});
+  return read_all<consul::HealthCheck>(reader, Key{Table::Checks});
 }
 
 List list_of_node(const Reader& reader, std::string_view node) {
-  return below(reader, prefix_of_node(node));
+  return read_all<consul::HealthCheck>(reader, prefix_of_node(node));
 }
 
 List list_of_service(const Reader& reader, std::string_view node, std::string_view id) {

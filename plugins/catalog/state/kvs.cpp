@@ -140,13 +140,7 @@ bool unlock(Transaction& transaction, std::uint64_t index, consul::DirEntry& ent
 }
 
 std::vector<std::string> locked_by(const Reader& reader, std::string_view session) {
-  std::vector<std::string> keys;
-  const auto prefix = lock_key(session, "");
-  reader.scan(prefix, [&](std::string_view key, std::string_view) {
-    keys.emplace_back(key.substr(prefix.size()));
-    return true;
-  });
-  return keys;
+  return keys_below(reader, lock_key(session, ""));
 }
 
 bool has_tombstones(const Reader& reader, std::uint64_t until) {

@@ -142,13 +142,7 @@ void erase(Transaction& transaction, std::uint64_t index, std::string_view id) {
 }
 
 void erase_of_session(Transaction& transaction, std::uint64_t index, std::string_view session) {
-  std::vector<std::string> ids;
-  const auto prefix = session_key(session, "");
-  transaction.scan(prefix, [&](std::string_view key, std::string_view) {
-    ids.emplace_back(key.substr(prefix.size()));
-    return true;
-  });
-  for (const auto& id : ids)
+  for (const auto& id : keys_below(transaction, session_key(session, "")))
     erase(transaction, index, id);
 }
 

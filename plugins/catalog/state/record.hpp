@@ -61,6 +61,17 @@ template <Recorded Type>
   return all;
 }
 
+/// What follows `prefix` in the keys that begin with it, in their order.
+[[nodiscard]] inline std::vector<std::string>
+keys_below(const Reader& reader, std::string_view prefix) {
+  std::vector<std::string> keys;
+  reader.scan(prefix, [&](std::string_view key, std::string_view) {
+    keys.emplace_back(key.substr(prefix.size()));
+    return true;
+  });
+  return keys;
+}
+
 template <Recorded Type>
 void put(Transaction& transaction, std::string_view key, const Type& object) {
   auto record = encode_index(object.modify_index);

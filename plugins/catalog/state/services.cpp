@@ -61,10 +61,6 @@ bool good(const std::optional<consul::Weights>& weights) {
          weights->passing <= kWeightMax && weights->warning <= kWeightMax;
 }
 
-std::vector<consul::NodeService> below(const Reader& reader, std::string_view prefix) {
-  return read_all<consul::NodeService>(reader, prefix);
-}
-
 } // namespace
 
 std::string kind_index_name(std::string_view kind) {
@@ -77,7 +73,7 @@ get(const Reader& reader, std::string_view node, std::string_view id) {
 }
 
 std::vector<consul::NodeService> list_of_node(const Reader& reader, std::string_view node) {
-  return below(reader, prefix_of_node(node));
+  return read_all<consul::NodeService>(reader, prefix_of_node(node));
 }
 
 std::vector<Instance> list_of_name(const Reader& reader, std::string_view name) {
@@ -89,7 +85,7 @@ std::vector<Instance> list_connected(const Reader& reader, std::string_view name
 }
 
 std::vector<consul::NodeService> list(const Reader& reader) {
-  return below(reader, Key{Table::Services});
+  return read_all<consul::NodeService>(reader, Key{Table::Services});
 }
 
 std::string prefix_of_node(std::string_view node) {

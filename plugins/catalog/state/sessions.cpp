@@ -17,7 +17,6 @@ namespace {
 
 constexpr std::string_view kRelease = "release";
 constexpr std::string_view kDelete = "delete";
-constexpr std::chrono::nanoseconds kLockDelayMax = std::chrono::seconds{60};
 
 std::string node_key(std::string_view node, std::string_view id) {
   return Key{Table::SessionsOfNode, {fold(node)}, fold(id)}.bytes();
@@ -40,16 +39,6 @@ std::vector<std::string> checks_of(const consul::Session& session) {
     add(id);
   for (const auto& check : session.service_checks.value_or(std::vector<consul::ServiceCheck>{}))
     add(check.id);
-  return ids;
-}
-
-/// Those whose ids end the keys that begin with `prefix`.
-std::vector<std::string> ids_below(const Reader& reader, std::string_view prefix) {
-  std::vector<std::string> ids;
-  reader.scan(prefix, [&](std::string_view key, std::string_view) {
-    ids.emplace_back(key.substr(prefix.size()));
-    return true;
-  });
   return ids;
 }
 
@@ -79,7 +68,7 @@ std::vector<consul::Session> list(const Reader& reader) {
 
 std::vector<consul::Session> list_of_node(const Reader& reader, std::string_view node) {
   std::vector<consul::Session> sessions;
-  for (const auto& id : ids_below(reader, node_key(node, "")))
+  for (const auto& id : keys_below(reader, node_key(node, "")))
     if (auto session = find<consul::Session>(reader, key_of(id))) {
       sessions.push_back(*std::move(session));
     }
@@ -140,7 +129,7 @@ void erase(Transaction& transaction, std::uint64_t index, std::string_view id) {
 
 void destroy_of_node(
     Transaction& transaction, std::uint64_t index, std::string_view node, const Delayed& delayed) {
-  for (const auto& id : ids_below(transaction, node_key(node, "")))
+  for (const auto& id : keys_below(transaction, node_key(node, "")))
     destroy(transaction, index, id, delayed);
 }
 
@@ -150,7 +139,7 @@ void destroy_of_check(
     std::string_view node,
     std::string_view check,
     const Delayed& delayed) {
-  for (const auto& id : ids_below(transaction, check_key(node, check, "")))
+  for (const auto& id : keys_below(transaction, check_key(node, check, "")))
     destroy(transaction, index, id, delayed);
 }
 

@@ -3,6 +3,7 @@
 #include <plugins/catalog/store/store.hpp>
 #include <proto/consul/session.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -14,6 +15,9 @@ namespace switchyard::catalog::sessions {
 
 // Sessions, and what becomes of the locks of one that ends. Each change happens at one index of the
 // log.
+
+/// Whatever a session asks for. Source: Consul 1.8.7.
+inline constexpr std::chrono::nanoseconds kLockDelayMax = std::chrono::seconds{60};
 
 /// Told of each key that nobody may lock for `delay`, as the session that had it was ended.
 using Delayed = std::function<void(const std::string& key, std::chrono::nanoseconds delay)>;
