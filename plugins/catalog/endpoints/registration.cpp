@@ -1,6 +1,7 @@
 #include <plugins/catalog/endpoints/registration.hpp>
 #include <plugins/catalog/endpoints/service_rules.hpp>
 #include <plugins/catalog/state/checks.hpp>
+#include <plugins/catalog/state/imported.hpp>
 #include <plugins/catalog/state/refusal.hpp>
 #include <plugins/catalog/state/uuid.hpp>
 #include <proto/msgpack/reader.hpp>
@@ -15,15 +16,18 @@ namespace {
 constexpr std::size_t kNamesMax = 64U << 20;
 
 /// Answers wrap it in a few more levels, and a server that passes one on reads msgpack::kDepthMax.
-void refuse_depth(const consul::Map<consul::Object>& config) {
+void refuse_depth(const consul::Object& value, std::string_view name) {
   constexpr msgpack::Limits kLimits{.depth_max = 48};
+  msgpack::Reader reader{value.bytes, kLimits};
+  reader.skip();
+  if (reader.progress() == msgpack::Progress::Malformed)
+    throw Refusal{std::string{name} + " is nested more than 48 levels deep"};
+}
+
+void refuse_depth(const consul::Map<consul::Object>& config) {
   if (!config) return;
-  for (const auto& [key, value] : *config) {
-    msgpack::Reader reader{value.bytes, kLimits};
-    reader.skip();
-    if (reader.progress() == msgpack::Progress::Malformed)
-      throw Refusal{"a value of Config is nested more than 48 levels deep"};
-  }
+  for (const auto& [key, value] : *config)
+    refuse_depth(value, "a value of Config");
 }
 
 void refuse_id(const std::string& id) {
@@ -59,6 +63,7 @@ void prepare(consul::NodeService& service) {
   }
   for (const std::string_view any : {"0.0.0.0", "::", "[::]"})
     if (service.address == any) throw Refusal{"Invalid service address"};
+  refuse_depth(service.connect.sidecar_service, "SidecarService");
   refuse_depth(service.proxy.config);
   if (!service.proxy.upstreams) return;
   for (const auto& upstream : *service.proxy.upstreams)
@@ -75,6 +80,7 @@ void prepare(consul::RegisterRequest& request) {
     throw Refusal{"Must provide address if SkipNodeUpdate is not set"};
   }
   refuse_id(request.id);
+  take_over_peer(request); // before the log: a Consul among the servers would refuse nothing
   if (request.service) prepare(*request.service);
   if (request.check) {
     if (!request.checks) request.checks.emplace();

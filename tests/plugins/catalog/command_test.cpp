@@ -104,6 +104,26 @@ TEST_F(Command, TakesNoConfigThatAnswersCouldNotCarry) {
   EXPECT_THROW(refused(49), Refusal);
 }
 
+TEST_F(Command, NorSuchASidecar) {
+  consul::NodeService service;
+  service.service = "web";
+  auto& value = service.connect.sidecar_service.bytes;
+  value = {std::byte{0x81}, std::byte{0xa1}, std::byte{'x'}};
+  value.insert(value.end(), 48, std::byte{0x91});
+  value.push_back(std::byte{1});
+  EXPECT_THROW(prepare(service), Refusal);
+}
+
+/// A Consul among the servers knows no peers, and would take it for its own.
+TEST_F(Command, IsNotMadeOfAPeersServiceOnALocalNode) {
+  consul::RegisterRequest request;
+  request.node = "n1";
+  request.address = "10.0.0.1";
+  request.service.emplace().service = "web";
+  request.service->peer_name = "east";
+  EXPECT_THROW(prepare(request), Refusal);
+}
+
 TEST_F(Command, LeavesNothingBehindWhenItIsRefused) {
   const auto before = kvs::table_index(*store->snapshot());
   EXPECT_TRUE(Result{kvs_at(1, "lock", "a")}.refused());
