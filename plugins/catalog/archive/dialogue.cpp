@@ -254,6 +254,7 @@ void Dialogue::answer(const consul::SnapshotResponse& response) {
 /// Whoever is closed on while it sends may never read what it was told.
 void Dialogue::leave() {
   client_.finish();
+  received_.resize(kPieceBytes);
   const auto limit = steady_clock::now() + kLeaveLimit;
   while (steady_clock::now() < limit && client_.read(received_) != 0) {
   }

@@ -87,7 +87,7 @@ void Peers::ask(const consul::ServerHealth& peer, const Leader& leader) {
     if (status == SY_OK && error.empty()) {
       if (auto decoded = consul::decode<consul::ServerStats>(reply)) stats = *std::move(decoded);
     }
-    note(peer, leader, stats);
+    workers_.post([this, peer, leader, stats] { note(peer, leader, stats); }); // it reads the disk
   };
   static_cast<void>(
       remote_.call(peer.address, SY_DIAL_OUTGOING, "Status.RaftStats", {&kNoFields, 1}, told));

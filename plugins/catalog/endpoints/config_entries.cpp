@@ -112,22 +112,22 @@ void prepare_request(consul::ConfigEntryRequest& request, For purpose) {
   kKinds.at(request.kind)(bytes, purpose); // Body has refused what is no kind
 }
 
-void propose(
+void judge_and_propose(
     Server& server,
     const CallPointer& call,
     consul::ConfigEntryRequest& request,
     Router::Here here,
     Server::Finish finish) {
-  if (request.kind == kExportedServices && server.has_consul_servers()) {
-    throw Refusal{"a server of the cluster is a Consul that does not know " + request.kind};
-  }
+  if (request.kind == kExportedServices && server.has_consul_servers())
+    return call->fail("a server of the cluster is a Consul that does not know " + request.kind);
   const auto machine = server.machine();
   if (!machine) return server.held_calls().take(call);
   const auto head = consul::decode_config_entry_head(request.entry.bytes);
   const auto* entry = request.op == "delete" ? nullptr : &request.entry;
   if (head && discovery_chains::is_costly(*machine->snapshot(), request.kind, head->name, entry))
-    throw Refusal{"the discovery chains that this change touches are too long, all together: give "
-                  "them fewer listeners, routes or datacenters to fail over to"};
+    return call->fail(
+        "the discovery chains that this change touches are too long, all together: give "
+        "them fewer listeners, routes or datacenters to fail over to");
   request.datacenter = server.config().datacenter;
   std::vector<std::byte> command{static_cast<std::byte>(CommandType::ConfigEntry)};
   consul::encode_config_entry(request, command);
@@ -137,6 +137,18 @@ void propose(
       terms_of_write(server, request.datacenter),
       std::move(here),
       std::move(finish));
+}
+
+/// On a worker: to follow the chains takes long, and a loop has other connections.
+void propose(
+    Server& server,
+    const CallPointer& call,
+    consul::ConfigEntryRequest& request,
+    Router::Here here,
+    Server::Finish finish) {
+  server.workers().post([&server, call, asked = std::move(request), here, finish]() mutable {
+    judge_and_propose(server, call, asked, std::move(here), std::move(finish));
+  });
 }
 
 void apply(
