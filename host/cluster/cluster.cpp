@@ -40,8 +40,7 @@ json::object describe(const sy_raft_state& state) {
         {"id", view(server.id)},
         {"address", view(server.address)},
         {"voter", server.voter != 0},
-        {"leader",
-         state.leader_address.size != 0 && view(server.address) == view(state.leader_address)}});
+        {"leader", view(server.id) == view(state.leader_id)}});
   }
   return {
       {"id", view(state.id)},

@@ -21,6 +21,7 @@ from server import command, configuration
 
 sys.path.insert(0, str(pathlib.Path(__file__).with_name("dialogues")))
 
+import backups  # noqa: E402
 from speaker import Speaker, decode, pack  # noqa: E402
 
 SWAPS = 10 if SOAK else 3
@@ -141,6 +142,24 @@ class Catalog(Clustered):
         error, _ = self.passed_to_a_frozen_leader("KVS.Apply", {"Op": "set", "DirEnt": {"Key": "any"}})
         self.assertEqual(error, "rpc error making call: leadership lost while committing log")
 
+    def test_nor_does_a_backup(self):
+        leader = self.leader_of(members := self.cluster(2))  # nobody else can be elected, and answer
+        (follower,) = set(members) - {leader}
+        until(lambda: backups.ask(follower.at)[0]["Error"] == b"", "a backup by the follower")
+        freeze(leader.server.pid)
+        answer, archive = backups.ask(follower.at)  # for a minute at most; a leader that works on one may take ten
+        self.assertEqual((bool(answer["Error"]), archive), (True, b""))
+
+    def test_a_new_leader_tells_the_health_of_a_silent_server_from_the_start(self):
+        frozen = self.leader_of(members := self.cluster(3))
+        others = set(members) - {frozen}
+        freeze(frozen.server.pid)
+        leader = until(lambda: next((each for each in others if each.server.metrics()["switchyard_raft_leader"]), None), "another leader")
+        servers = until(lambda: (self.ask(leader, "Operator.ServerHealth", {}) or {}).get("Servers"), "its first look at the servers")
+        healthy = {server["Address"].decode(): server["Healthy"] for server in servers}
+        self.assertEqual(healthy.keys(), {member.at for member in members})
+        self.assertFalse(healthy[frozen.at])
+
     def test_a_follower_that_stops_holds_no_call_for_its_leader(self):
         members = self.cluster(3, catalog={"rpc_hold_timeout": "60s"})
         leader = self.leader_of(members)
@@ -233,6 +252,10 @@ class Catalog(Clustered):
                 command("cluster", "transfer", wrong.name, "--socket", member.server.socket)
         self.assertTrue(wrong.server.metrics()["switchyard_raft_leader"])
         until(follower.serves, "a write by the follower")
+        servers = self.ask(follower, "Operator.RaftGetConfiguration", {})["Servers"]
+        self.assertEqual([server["ID"].decode() for server in servers if server["Leader"]], [wrong.name])
+        shown = json.loads(command("cluster", "peers", "--json", "--socket", follower.server.socket))
+        self.assertEqual([server["id"] for server in shown["servers"] if server["leader"]], [wrong.name])
 
     def test_under_tls_only_a_server_is_asked(self):
         authority = Authority(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-"))) / "ca")

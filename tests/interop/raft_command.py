@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 from raft_nodes import Cluster, Ours, until
+from road import Road
 
 from server import Server, command  # the path is set by raft_nodes
 
@@ -53,6 +54,27 @@ class ClusterCommand(unittest.TestCase):
             self.on(other, "add", first.name, first.address, "--nonvoter")
             votes = {server["id"]: server["voter"] for server in self.peers(other)["servers"]}
             self.assertEqual((votes[first.name], len(votes)), (False, 3))
+
+    def test_a_transfer_fails_when_the_election_does(self):
+        with Cluster(self.directory, [Ours, Ours, Ours], road=lambda address: Road(self, address)) as cluster:
+            cluster.settle()
+            leader = cluster.leader()
+            mute = cluster.alive(leader)[0]
+            for other in cluster.alive(mute):  # it hears and answers, but its own requests reach nobody
+                other.road.shut(mute.address)
+            self.assertIn(f"{mute.name} has not taken over", self.on(leader, "transfer", mute.name, expected=1))
+            for node in cluster.nodes:
+                node.road.open()
+
+    def test_a_server_that_was_removed_is_not_told_to_recover(self):
+        with Cluster(self.directory, [Ours, Ours]) as cluster:
+            removed = cluster.leader()
+            cluster.settle()
+            self.on(removed, "remove", removed.name, "--yes")
+            until(lambda: not removed.leads(), "it steps down")
+            shown = self.on(removed, "peers")
+            self.assertIn("this server is no member", shown)
+            self.assertNotIn("recover", shown)
 
     def test_what_cannot_be_meant_is_refused(self):
         with Cluster(self.directory, [Ours, Ours]) as cluster:

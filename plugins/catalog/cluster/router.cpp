@@ -24,6 +24,11 @@ bool mends_cluster(const Call& call) {
   return call.method().starts_with("Operator.Raft") || call.method() == "Operator.ServerHealth";
 }
 
+bool is_loopback(std::string_view address) {
+  return address.starts_with("127.") || address.starts_with("[::1]:") ||
+         address.starts_with("localhost:");
+}
+
 /// What the leader says of itself, for it may have moved. But the cluster's word where that would
 /// lead a call back here or to a third server, as a forgotten 127.0.0.1:8300 does.
 std::string_view address_of_leader(const sy_raft_state& state) {
@@ -35,7 +40,7 @@ std::string_view address_of_leader(const sy_raft_state& state) {
     if (view(server.id) == view(state.leader_id)) known = view(server.address);
     astray |= view(server.address) == said;
   }
-  astray |= said.starts_with("127.") && !known.empty() && !known.starts_with("127.");
+  astray |= is_loopback(said) && !known.empty() && !is_loopback(known);
   return astray ? known : said;
 }
 

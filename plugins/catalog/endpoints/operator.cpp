@@ -22,7 +22,7 @@ std::vector<consul::RaftServer> servers_of(const Server& server) {
       auto& one = servers.emplace_back();
       one.id = view(peer.id);
       one.address = view(peer.address);
-      one.leader = one.address == view(state.leader_address);
+      one.leader = one.id == view(state.leader_id);
       one.protocol_version = kRaftProtocol;
       one.voter = peer.voter != 0;
     }

@@ -31,7 +31,7 @@ std::string host_of(std::string_view address) {
 std::string wan_address_of(const Server& server, const std::string& id) {
   const auto machine = server.machine();
   if (!machine) return {};
-  const auto node = nodes::look_up(*machine->snapshot(), id);
+  const auto node = nodes::get(*machine->snapshot(), server.name_of(id));
   if (!node || !node->tagged_addresses) return {};
   const auto found = node->tagged_addresses->find("wan");
   return found == node->tagged_addresses->end() ? std::string{} : found->second;
