@@ -18,11 +18,11 @@ std::string_view text(sy_bytes bytes) {
 /// False: the visitor has seen enough.
 bool show(
     std::string_view key, std::string_view record, sy_catalog_visit visit, void* context) noexcept {
-  const bool names =
-      key.front() == static_cast<char>(Table::ServicesOfName); // a node, no structure
-  key.remove_prefix(1);                                        // the table
-  const auto object = names ? std::as_bytes(std::span{record}) : object_of(record);
-  const auto index = names ? 0 : decode_index(record);
+  const auto table = static_cast<Table>(key.front());
+  key.remove_prefix(1);
+  const bool indexed = table != Table::ServicesOfName && table != Table::Coordinates;
+  const auto object = indexed ? object_of(record) : std::as_bytes(std::span{record});
+  const auto index = indexed ? decode_index(record) : 0;
   return visit(context, {key.data(), key.size()}, to_c(object), index) == 0;
 }
 
