@@ -148,6 +148,7 @@ void Machine::restore(std::uint64_t index, const Source& source) {
   fs::remove_all(fs::path{directory_} / beside_name_, error);
   try {
     beside_ = open(beside_name_);
+    add_tables(*beside_); // while it is empty, or the next start would write every service anew
     read_image(*beside_, index, [&] {
       throw_if_leaving();
       return source();
