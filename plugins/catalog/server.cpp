@@ -259,6 +259,7 @@ void Server::begin_to_lead() {
       });
       return;
     }
+    logged_at_boundary(host_, [this] { configure_autopilot(); }); // before any operator's
     leadership_.caught_up(term);
     workers_.post([this] {
       router_.resume();
@@ -269,9 +270,8 @@ void Server::begin_to_lead() {
         session_timers_.restart(session.id, session.ttl);
       if (!looks_after_sessions_.exchange(true)) look_after_sessions(kSessionsSoon);
       record_datacenter(*state);
-      configure_autopilot(*state);
       observers_.lead(true);
-      if (!leadership_.leader().here) observers_.lead(false); // it was lost meanwhile
+      if (!leadership_.ready()) observers_.lead(false); // it was lost meanwhile
     });
   };
   const auto status = raft_.verify(config_.rpc_hold_timeout, done);
@@ -293,8 +293,9 @@ void Server::look_after_sessions(std::chrono::seconds after) {
   });
 }
 
-void Server::configure_autopilot(const Snapshot& state) {
-  if (autopilot::get(state)) return;
+void Server::configure_autopilot() {
+  const auto machine = this->machine();
+  if (!machine || autopilot::get(*machine->snapshot())) return;
   consul::AutopilotSetConfigRequest request;
   request.datacenter = config_.datacenter;
   request.config = autopilot::defaults();
@@ -340,7 +341,7 @@ void Server::register_peer(const consul::ServerHealth& peer) {
   const bool has_agent = node && is_of_agent(*node);
   if (known && known->meta == meta && known->port == service.port &&
       (has_agent || (node && node->address == request.address))) {
-    return;
+    return found_alive(name);
   }
   request.datacenter = config_.datacenter;
   if (!no_node_id(peer.id)) request.id = peer.id;
@@ -410,7 +411,7 @@ namespace {
 
 /// Whether a Consul of 1.8 would end by it, or take it for something of its own cluster.
 bool is_newer(std::span<const std::byte> command) {
-  const auto type = static_cast<CommandType>(command[0]);
+  const auto type = static_cast<CommandType>(command[0] & ~std::byte{kIgnoreUnknown});
   const auto has_peer = [&]<class Request>(Request) {
     const auto request = consul::decode<Request>(command.subspan(1));
     return request && !request->peer_name.empty();

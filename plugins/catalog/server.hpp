@@ -120,7 +120,7 @@ private:
   void led(const sy_raft_leadership& leadership);
   void begin_to_lead();
   void look_after_sessions(std::chrono::seconds after);
-  void configure_autopilot(const Snapshot& state);
+  void configure_autopilot();
   void record_datacenter(const Snapshot& state);
   void register_peer(const consul::ServerHealth& peer);
   void expire(const std::string& session);

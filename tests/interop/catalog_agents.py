@@ -90,6 +90,15 @@ class Agents(unittest.TestCase):
         self.ask("Coordinate.Update", {"Node": "n1", "Segment": "", "Coord": where})
         stage.until(lambda: self.health() == {b"serfHealth": b"passing"}, "the agent lives")
 
+    def test_and_a_server_by_its_answers(self):
+        def own():
+            return self.ask("Health.ChecksInState", OPTIONS | {"State": "passing"})["HealthChecks"]
+
+        (check,) = stage.until(own, "the leader has registered itself")
+        lost = {"CheckID": "serfHealth", "Name": "Serf Health Status", "Status": "critical", "Output": "Agent not live or unreachable"}
+        self.ask("Catalog.Register", {"Node": check["Node"], "SkipNodeUpdate": True, "Check": lost})
+        stage.until(own, "the server lives")
+
 
 if __name__ == "__main__":
     unittest.main()
