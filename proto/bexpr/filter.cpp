@@ -14,6 +14,9 @@ namespace {
 constexpr int kPatternsMax = 64;
 constexpr std::int64_t kPatternBytes = 1 << 20;
 
+// In one of them. RE2's parser takes 30 KiB for each \pL, before kPatternBytes counts.
+constexpr int kUnicodeClassesMax = 256;
+
 using Kind = Shape::Kind;
 
 /// A value of the expression as the type of what it is compared with.
@@ -141,6 +144,13 @@ const Shape* select(const Shape* shape, std::string_view name) {
   return next != nullptr && next->kind != Kind::Unsearched ? next : nullptr;
 }
 
+int unicode_classes(std::string_view pattern) noexcept {
+  int count = 0;
+  for (auto at = pattern.find('\\'); at < pattern.size() - 1; at = pattern.find('\\', at + 2))
+    count += pattern[at + 1] == 'p' || pattern[at + 1] == 'P' ? 1 : 0;
+  return count;
+}
+
 boost::system::result<Test, Refusal> check(Match match, const Shape& structure) {
   const auto* shape = &structure;
   for (std::size_t i = 0; i < match.selector.size(); ++i) {
@@ -165,6 +175,11 @@ boost::system::result<Test, Refusal> check(Match match, const Shape& structure) 
   }
   test.value = std::move(*value);
   if (match.op == Operator::Matches || match.op == Operator::NotMatches) {
+    if (unicode_classes(*match.value) > kUnicodeClassesMax) {
+      return Refusal{
+          "Too many Unicode classes: at most " + std::to_string(kUnicodeClassesMax) +
+          " in a regular expression"};
+    }
     RE2::Options options{RE2::Quiet};
     options.set_max_mem(kPatternBytes);
     test.pattern = std::make_unique<RE2>(*match.value, options);

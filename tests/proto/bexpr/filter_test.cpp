@@ -120,5 +120,20 @@ TEST(BexprFilter, HasABoundForRegularExpressions) {
   EXPECT_EQ(with(64).size(), 2U) << with(64);
 }
 
+TEST(BexprFilter, HasABoundForUnicodeClasses) {
+  const auto with = [](int count, std::string_view part) {
+    std::string text = "Meta.env matches `";
+    for (int at = 0; at < count; ++at)
+      text += part;
+    return outcome(text + '`');
+  };
+  const auto* const refused = "Too many Unicode classes: at most 256 in a regular expression";
+  EXPECT_EQ(with(257, R"(\pL)"), refused);
+  EXPECT_EQ(with(257, R"([\P{Ogham}])"), refused);
+  EXPECT_EQ(with(256, R"(\p{Ogham})"), "FF");
+  EXPECT_EQ(with(257, R"(\\p)"), "FF");
+  EXPECT_EQ(with(0, "").size(), 2U);
+}
+
 } // namespace
 } // namespace switchyard::bexpr
