@@ -39,7 +39,8 @@ Bio reading(const std::string& pem) {
 }
 
 X509Ptr certificate_of(const std::string& pem) {
-  return X509Ptr{PEM_read_bio_X509(reading(pem).get(), nullptr, nullptr, nullptr)};
+  std::string password; // given, so that nobody is asked for one
+  return X509Ptr{PEM_read_bio_X509(reading(pem).get(), nullptr, nullptr, password.data())};
 }
 
 Key key_of(const std::string& pem) {
