@@ -10,7 +10,7 @@
 namespace switchyard::snapshot {
 
 /// Reads such an archive while its bytes come in pieces of any size, into memory of the caller.
-/// Holds less than two megabytes, whatever arrives. One thread.
+/// Holds a few megabytes between its calls, whatever arrives. One thread.
 ///
 /// The state is not to be trusted before finish() has succeeded: its digest comes last.
 /// Every failure is a whole sentence, and final.

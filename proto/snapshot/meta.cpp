@@ -1,3 +1,4 @@
+#include <proto/raftwire/limits.hpp>
 #include <proto/snapshot/meta.hpp>
 
 #include <boost/json/parse.hpp>
@@ -21,7 +22,7 @@ public:
     if (const auto* number = value->if_int64(); number != nullptr && *number >= 0) {
       return static_cast<std::uint64_t>(*number);
     }
-    wrong_ = name;
+    refuse(name);
     return 0;
   }
 
@@ -29,25 +30,27 @@ public:
     const auto* value = find(name);
     if (value == nullptr) return {};
     if (const auto* text = value->if_string()) return std::string{*text};
-    wrong_ = name;
+    refuse(name);
     return {};
   }
 
   const json::object* object(std::string_view name) {
     const auto* value = find(name);
     if (value == nullptr) return nullptr;
-    if (!value->is_object()) wrong_ = name;
+    if (!value->is_object()) refuse(name);
     return value->if_object();
   }
 
   const json::array* array(std::string_view name) {
     const auto* value = find(name);
     if (value == nullptr) return nullptr;
-    if (!value->is_array()) wrong_ = name;
+    if (!value->is_array()) refuse(name);
     return value->if_array();
   }
 
-  void refuse(std::string_view name) { wrong_ = name; }
+  void refuse(std::string_view name) {
+    if (wrong_.empty()) wrong_ = name;
+  }
 
   [[nodiscard]] std::string_view wrong() const { return wrong_; }
 
@@ -109,6 +112,8 @@ Result<Meta> decode_meta(std::string_view text) {
   if (const auto* configuration = members.object("Configuration")) {
     Members inside{*configuration};
     if (const auto* servers = inside.array("Servers")) {
+      if (servers->size() > raftwire::kServersMax)
+        return Problem{"more than " + std::to_string(raftwire::kServersMax) + " servers"};
       for (const auto& each : *servers) {
         auto server = decode_server(each);
         if (!server) return server.error();

@@ -54,5 +54,19 @@ TEST(SnapshotMeta, IsReadOrRefused) {
   }
 }
 
+TEST(SnapshotMeta, NamesTheFirstMemberThatIsWrong) {
+  EXPECT_EQ(
+      decode_meta(R"({"Version":"x","Size":"y"})").error().sentence,
+      R"(member "Version" is of a wrong type)");
+}
+
+TEST(SnapshotMeta, HasNoMoreServersThanACluster) {
+  std::string json = R"({"Configuration":{"Servers":[{})";
+  for (int servers = 1; servers < 1024; ++servers)
+    json += ",{}";
+  EXPECT_TRUE(decode_meta(json + "]}}"));
+  EXPECT_EQ(decode_meta(json + ",{}]}}").error().sentence, "more than 1024 servers");
+}
+
 } // namespace
 } // namespace switchyard::snapshot
