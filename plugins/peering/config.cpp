@@ -1,7 +1,7 @@
 #include <switchyard/failure.hpp>
 
 #include <plugins/peering/config.hpp>
-#include <proto/peerstream/token.hpp>
+#include <proto/settings/address.hpp>
 #include <proto/settings/table.hpp>
 
 #include <algorithm>
@@ -13,7 +13,7 @@ Config parse_config(std::string_view json) {
   Config config;
   constexpr std::string_view kAddresses = "a list of \"host:port\"";
   table.read("addresses", config.addresses, kAddresses);
-  if (!std::ranges::all_of(config.addresses, &peerstream::is_address))
+  if (!std::ranges::all_of(config.addresses, &settings::is_address))
     table.refuse("addresses", kAddresses);
   table.read("datacenter", config.datacenter, 64);
   table.read("tls", config.tls);

@@ -5,6 +5,7 @@
 #include <proto/consul/health.hpp>
 #include <proto/consul/query.hpp>
 #include <proto/peerstream/token.hpp>
+#include <proto/settings/address.hpp>
 
 #include <algorithm>
 #include <iterator>
@@ -183,7 +184,7 @@ Task<Outcome> Importer::apply_addresses(std::string content) {
   messages::PeeringServerAddresses message;
   if (content.size() > kRecordMax) co_return Outcome{SY_INVALID, "it has more than 64 KiB"};
   if (!message.ParseFromString(content)) co_return Outcome{SY_INVALID, "it does not decode"};
-  if (!std::ranges::all_of(message.addresses(), &peerstream::is_address))
+  if (!std::ranges::all_of(message.addresses(), &settings::is_address))
     co_return Outcome{SY_INVALID, "one of them is no address"};
   const std::function change = [&message](messages::Peering& peering) {
     *peering.mutable_peerserveraddresses() = message.addresses();

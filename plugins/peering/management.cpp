@@ -9,6 +9,7 @@
 #include <proto/consul/config_entry.hpp>
 #include <proto/msgpack/reader.hpp>
 #include <proto/peerstream/token.hpp>
+#include <proto/settings/address.hpp>
 
 #include <consul/peerstream.pb.h>
 
@@ -115,7 +116,7 @@ Management::generate_token(messages::GenerateTokenRequest request) const {
   if (auto outdated = server_.config().tls ? authority->outdated() : ""; !outdated.empty())
     co_return GrpcStatus{SY_GRPC_UNAVAILABLE, std::move(outdated), {}};
   for (const auto& address : request.serverexternaladdresses())
-    if (!peerstream::is_address(address))
+    if (!settings::is_address(address))
       co_return invalid(address + " is not a valid peering server address");
   messages::PeeringWriteRequest write;
   auto& peering = *write.mutable_peering() = record_of(server_, request.peername());

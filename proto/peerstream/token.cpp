@@ -1,4 +1,5 @@
 #include <proto/peerstream/token.hpp>
+#include <proto/settings/address.hpp>
 
 #include <boost/json.hpp>
 #include <openssl/bio.h>
@@ -6,7 +7,6 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -115,7 +115,7 @@ std::string problem_of(const Token& token) {
     return "peering token server addresses value is empty";
   for (const auto* addresses : {&token.manual_addresses, &token.addresses})
     for (const auto& address : *addresses)
-      if (!is_address(address)) return address + " is not a valid peering server address";
+      if (!settings::is_address(address)) return address + " is not a valid peering server address";
   if (!token.roots.empty() && token.server_name.empty())
     return "peering token server name value is empty";
   if (token.peer_id.empty()) return "peering token peer ID value is empty";
@@ -131,18 +131,6 @@ bool is_certificate(const std::string& pem) {
   const std::unique_ptr<X509, decltype(&X509_free)> certificate{
       PEM_read_bio_X509(bio.get(), nullptr, nullptr, password.data()), &X509_free};
   return certificate != nullptr;
-}
-
-bool is_address(std::string_view text) noexcept {
-  const auto colon = text.rfind(':');
-  if (colon == text.npos || colon == 0) return false;
-  const auto host = text.substr(0, colon);
-  const bool bracketed = host.starts_with('[') && host.ends_with(']') && host.size() > 2;
-  if (!bracketed && host.find_first_of(":[]") != host.npos) return false;
-  std::uint16_t port = 0;
-  const auto* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data() + colon + 1, end, port);
-  return read.ec == std::errc{} && read.ptr == end && port != 0;
 }
 
 std::string encode_token(const Token& token) {

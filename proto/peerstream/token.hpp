@@ -31,9 +31,6 @@ struct TokenProblem {
 /// A token that can be dialled with. Keys that it should not have are passed over.
 [[nodiscard]] boost::system::result<Token, TokenProblem> decode_token(std::string_view text);
 
-/// "host:port" with a port from 1 to 65535, an IPv6 address in brackets.
-[[nodiscard]] bool is_address(std::string_view text) noexcept;
-
 /// Begins with one in PEM.
 [[nodiscard]] bool is_certificate(const std::string& pem);
 

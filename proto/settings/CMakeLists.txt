@@ -1,1 +1,1 @@
-switchyard_protocol(settings SOURCES duration.cpp table.cpp USES switchyard::proto_json)
+switchyard_protocol(settings SOURCES address.cpp duration.cpp table.cpp USES switchyard::proto_json)

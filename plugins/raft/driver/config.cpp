@@ -1,10 +1,10 @@
 #include <switchyard/failure.hpp>
 
 #include <plugins/raft/driver/config.hpp>
+#include <proto/settings/address.hpp>
 #include <proto/settings/table.hpp>
 
 #include <algorithm>
-#include <charconv>
 
 namespace switchyard::raft {
 namespace {
@@ -12,18 +12,9 @@ namespace {
 /// Of a request, besides the bytes of its entries.
 constexpr std::uint64_t kRequestMargin = 1U << 20;
 
-bool has_port(std::string_view address) {
-  const auto colon = address.rfind(':');
-  if (colon == std::string_view::npos || colon == 0) return false;
-  const auto digits = address.substr(colon + 1);
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  return error == std::errc{} && end == digits.data() + digits.size() && port != 0;
-}
-
 void read_address(settings::Table& table, std::string& into) {
   table.read("address", into);
-  if (!has_port(into) || into.starts_with("0.0.0.0:") || into.starts_with("[::]:"))
+  if (!settings::is_address(into) || into.starts_with("0.0.0.0:") || into.starts_with("[::]:"))
     table.refuse("address", "\"host:port\", what other servers dial: not 0.0.0.0 or [::]");
 }
 

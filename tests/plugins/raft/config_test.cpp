@@ -50,6 +50,7 @@ TEST(RaftConfig, SaysWhatItDoesNotTake) {
       {R"({"node":"s","address":"a"})", "config.address: must be \"host:port\""},
       {R"({"node":"s","address":"0.0.0.0:8300"})", "config.address: must be \"host:port\""},
       {R"({"node":"s","address":"[::]:8300"})", "config.address: must be \"host:port\""},
+      {R"({"node":"s","address":":::8300"})", "config.address: must be \"host:port\""},
       {R"({"node":"s","address":"a:0"})", "config.address: must be \"host:port\""},
       {R"({"node":"s","address":"a:70000"})", "config.address: must be \"host:port\""},
       {R"({"node":"s","heartbeat_timeout":5})", "config.heartbeat_timeout: must be a duration"},
