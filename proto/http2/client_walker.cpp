@@ -5,6 +5,17 @@
 namespace switchyard::http2 {
 namespace {
 
+/// DATA with any flag does too: gRPC takes no padding, and a server ends with trailers.
+bool ends_call(const Header& header) noexcept {
+  return header.type == FrameType::RstStream ||
+         (header.type == FrameType::Headers && header.has(Flag::EndStream)) ||
+         (header.type == FrameType::Data && header.flags != 0);
+}
+
+} // namespace
+
+namespace {
+
 /// The first `most` of `bytes`, which lose them.
 std::span<const std::byte> take(std::span<const std::byte>& bytes, std::size_t most) noexcept {
   const auto taken = bytes.first(std::min(most, bytes.size()));
@@ -49,7 +60,10 @@ std::optional<ClientWalker::Fault> ClientWalker::from_server(std::span<const std
       if (header.type == FrameType::Data) on_server_data(header.stream, payload);
     } else if (server_.take_header(bytes)) {
       on_server_header(header);
+    } else {
+      break; // within a header
     }
+    if (server_.payload_left == 0 && ends_call(header)) open_.erase(header.stream);
   }
   return fault_;
 }
@@ -66,11 +80,6 @@ void ClientWalker::on_server_header(const Header& header) {
   if (header.type == FrameType::Data && header.stream > last_stream_) fault_ = Fault::Unasked;
   if (header.type == FrameType::GoAway) gone_away_ = true;
   if (header.type == FrameType::Headers && open_.contains(header.stream)) answered_ = true;
-  // DATA with any flag ends its call too: gRPC takes no padding, and a server ends with trailers.
-  const auto ends = header.type == FrameType::RstStream ||
-                    (header.type == FrameType::Headers && header.has(Flag::EndStream)) ||
-                    (header.type == FrameType::Data && header.flags != 0);
-  if (ends) open_.erase(header.stream);
 }
 
 void ClientWalker::on_server_data(

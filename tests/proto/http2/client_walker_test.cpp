@@ -10,8 +10,8 @@ namespace {
 using Fault = ClientWalker::Fault;
 
 /// DATA with these bytes.
-Bytes carrying(std::uint32_t stream, std::initializer_list<int> payload) {
-  auto bytes = data(stream, static_cast<std::uint32_t>(payload.size()));
+Bytes carrying(std::uint32_t stream, std::initializer_list<int> payload, std::uint8_t flags = 0) {
+  auto bytes = data(stream, static_cast<std::uint32_t>(payload.size()), flags);
   std::ranges::transform(payload, bytes.begin() + kHeaderSize, [](int octet) {
     return static_cast<std::byte>(octet);
   });
@@ -31,6 +31,7 @@ TEST(Http2ClientWalker, JudgesMessagesByTheirPrefix) {
       {"a byte more", larger, Fault::TooLarge},
       {"the most that can be said", carrying(1, {0, 255, 255, 255, 255}), Fault::TooLarge},
       {"compressed", carrying(1, {1}), Fault::Compressed},
+      {"in the last frame", carrying(1, {1}, kEndStream), Fault::Compressed},
       {"behind an empty one", carrying(1, {0, 0, 0, 0, 0}) + larger, Fault::TooLarge},
       {"behind a whole one", largest + data(1, 256) + larger, Fault::TooLarge},
       {"within one", largest + larger, {}},
