@@ -147,7 +147,11 @@ void propose(
     Router::Here here,
     Server::Finish finish) {
   server.workers().post([&server, call, asked = std::move(request), here, finish]() mutable {
-    judge_and_propose(server, call, asked, std::move(here), std::move(finish));
+    try {
+      judge_and_propose(server, call, asked, std::move(here), std::move(finish));
+    } catch (const Failure& failure) {
+      call->fail(failure.what());
+    }
   });
 }
 
