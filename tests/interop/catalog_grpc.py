@@ -195,11 +195,8 @@ class Services(unittest.TestCase):
     def test_a_subscriber_comes_back(self):
         """With what it has when that is still so, also to another version of the catalog; else it gets everything anew."""
         self.register()
-        events = Events(self.internal, Key="web")
-        _, index = events.snapshot()
-        command("plugin", "swap", "catalog", "--socket", self.server.socket)
-        self.assertEqual(events.failure()[0], grpc.StatusCode.UNAVAILABLE)
-        self.assertEqual(self.comes_back(index, 2).ServiceHealth.Op, 0)
+        index = next(filter(None, map(self.comes_back, range(2, 20))), None)
+        self.assertIsNotNone(index, "it is never there first")
         late = Events(self.internal, Key="web", Index=index)
         self.assertTrue(late.next().NewSnapshotToFollow)
         self.assertGreater(late.snapshot()[1], index)
@@ -216,16 +213,20 @@ class Services(unittest.TestCase):
         self.assertEqual(backups.ask(self.founder["address"], archive, Op=backups.RESTORE)[0]["Error"], b"")
         self.assertEqual(events.failure()[0], grpc.StatusCode.ABORTED)
 
-    def comes_back(self, index, number):
-        """What a subscriber with `index` is told of the next instance, once it is there before that."""
+    def comes_back(self, number):
+        """The index with which a subscriber has gone on after a swap; None when the next instance was there before it."""
+        events = Events(self.internal, Key="web")
+        _, index = events.snapshot()
+        command("plugin", "swap", "catalog", "--socket", self.server.socket)
+        self.assertEqual(events.failure()[0], grpc.StatusCode.UNAVAILABLE)
         again = Events(self.internal, Key="web", Index=index)
+        self.write("Health.ServiceNodes", ServiceName="web")  # the new version is ready
         self.register(instance=f"web{number}")
         event = again.next()
-        if not event.NewSnapshotToFollow:
-            self.assertEqual(event.ServiceHealth.CheckServiceNode.Service.ID, f"web{number}")
-            return event
-        self.assertLess(number, 20, "it is never there first")
-        return self.comes_back(again.snapshot()[1], number + 1)
+        if event.NewSnapshotToFollow:
+            return None
+        self.assertEqual((event.ServiceHealth.Op, event.ServiceHealth.CheckServiceNode.Service.ID), (0, f"web{number}"))
+        return index
 
     def test_what_a_peer_exports(self):
         self.register()

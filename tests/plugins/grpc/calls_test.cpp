@@ -130,8 +130,7 @@ TEST_F(GrpcCalls, CountsACancelledCallAsAFailureWhateverItsServiceSays) {
   context.TryCancel();
   service.cancelled(1);
   finish(call, SY_GRPC_OK);
-  while (host.metric("calls_total") == 0)
-    settle();
+  service.ended(1);
   EXPECT_EQ(host.metric("failures_total"), 1);
 }
 

@@ -197,6 +197,7 @@ TEST_F(GrpcLifecycle, AsksStreamsToEndAndUnaryCallsLater) {
   Operation sending;
   EXPECT_EQ(streaming->api->send(streaming, bytes("last"), &Operation::sent, &sending), SY_OK);
   EXPECT_EQ(read(*stream), "last");
+  EXPECT_EQ(sending.wait().status, SY_OK);
   finish(streaming, SY_GRPC_UNAVAILABLE, "moving");
   EXPECT_EQ(read(*stream), std::nullopt);
   EXPECT_EQ(stream->Finish().error_message(), "moving");

@@ -5,7 +5,6 @@
 
 #include <tests/directories.hpp>
 
-#include <dlfcn.h>
 #include <fstream>
 #include <iterator>
 
@@ -44,16 +43,6 @@ std::string failure(std::uint64_t seq, std::string_view method, std::string_view
 
 Recording::Recording(const std::string& name)
     : sent{load(name + ".c2s.bin")}, received{load(name + ".s2c.bin")} {}
-
-Library::Library()
-    : handle_{::dlopen(tests::built("lib/switchyard/netrpc.so").c_str(), RTLD_NOW | RTLD_LOCAL)} {
-  if (handle_ == nullptr) throw std::runtime_error{::dlerror()};
-  plugin_ = static_cast<const sy_plugin*>(::dlsym(handle_, SY_PLUGIN_SYMBOL));
-}
-
-Library::~Library() {
-  ::dlclose(handle_);
-}
 
 Endpoint::Held Endpoint::take() {
   std::unique_lock lock{mutex_};

@@ -6,8 +6,10 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <tests/directories.hpp>
 #include <tests/peer/fake_host.hpp>
 #include <tests/peer/fake_journal.hpp>
+#include <tests/peer/plugin_file.hpp>
 #include <tests/peer/socket_pair.hpp>
 
 #include <condition_variable>
@@ -42,21 +44,6 @@ struct Recording {
 
   std::string sent; ///< tag included
   std::string received;
-};
-
-/// netrpc.so as a host loads it.
-class Library {
-public:
-  Library();
-  ~Library();
-  Library(const Library&) = delete;
-  Library& operator=(const Library&) = delete;
-
-  const sy_plugin* operator->() const { return plugin_; }
-
-private:
-  void* handle_;
-  const sy_plugin* plugin_;
 };
 
 /// A registrant whose endpoint keeps its calls until the test answers them. Any thread.
@@ -122,7 +109,7 @@ protected:
 
   const sy_netrpc_endpoints& endpoints();
 
-  Library plugin;
+  peer::PluginFile plugin{tests::built("lib/switchyard/netrpc.so")};
   peer::FakeHost host{2};
   peer::FakeJournal journal;
   sy_instance* instance = nullptr;

@@ -191,6 +191,15 @@ protected:
     return configuration;
   }
 
+  /// Until `is`, or a minute.
+  template <class Is>
+  [[nodiscard]] static bool comes(Is is) {
+    const auto limit = std::chrono::steady_clock::now() + std::chrono::seconds{60};
+    while (!is() && std::chrono::steady_clock::now() < limit)
+      std::this_thread::yield();
+    return is();
+  }
+
   /// Begins a call; its end comes later.
   template <class What>
   std::future<Ended> begin_call(What what) {
@@ -295,6 +304,12 @@ protected:
 
   /// For a directory that is known now.
   void make() { node = std::make_unique<Node>(Host{host.get()}, metrics, settings(), nobody); }
+
+  void restart() {
+    node->end();
+    host.on_loop(0, [this] { node->stop_timer(); });
+    make();
+  }
 
   /// Leads alone, with a nonvoter that is nowhere; `one` has applied "a".
   void lead_with_one() {

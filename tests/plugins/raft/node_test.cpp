@@ -19,9 +19,7 @@ TEST_F(RaftNode, KeepsWhatItHasOverARestart) {
   make();
   node->begin(founders(1));
   EXPECT_TRUE(adds_nonvoter("s2"));
-  node->end();
-  host.on_loop(0, [this] { node->stop_timer(); });
-  make();
+  restart();
   node->begin(founders(1)); // looked at only where there is nothing
   EXPECT_TRUE(adds_nonvoter("s3"));
   EXPECT_THAT(members(), testing::ElementsAre("s1", "s2", "s3"));
@@ -85,8 +83,7 @@ TEST_F(RaftNode, HoldsAStateMachineThatIsStillToBeTold) {
   std::unique_lock held{two.asked};
   auto* gone = one.registration();
   node->exchange(std::span{&gone, 1}, two.machine()); // which does not answer
-  while (two.visits == 0)
-    std::this_thread::yield();
+  EXPECT_TRUE(comes([&] { return two.visits != 0; }));
   gone = two.registration();
   node->exchange(std::span{&gone, 1}, three.machine());
   EXPECT_EQ(three.visits, 0);
@@ -124,9 +121,7 @@ TEST_F(RaftNode, PutsAStateInThePlaceOfWhatTheLogHasMade) {
   EXPECT_EQ(apply("b"), "2");
   EXPECT_TRUE(adds_nonvoter("s3"));
 
-  node->end();
-  host.on_loop(0, [this] { node->stop_timer(); });
-  make();
+  restart();
   node->begin({});
   node->bind(two.machine());
   EXPECT_TRUE(adds_nonvoter("s4"));
@@ -169,12 +164,10 @@ TEST_F(RaftNode, TellsWhatWasAppliedWhileTheStateMachineLeft) {
   std::unique_lock busy{one.busy};
   one.applies = false;
   auto proposed = begin_call(Call::Propose{"b", {}});
-  while (!one.applies)
-    std::this_thread::yield();
+  EXPECT_TRUE(comes([&] { return one.applies.load(); }));
   node->unbind(one.registration());
   busy.unlock();
-  while (one.visits != 0)
-    std::this_thread::yield();
+  EXPECT_TRUE(comes([&] { return one.visits == 0; }));
   node->bind(one.machine());
   const auto ended = proposed.get();
   EXPECT_EQ(ended.status, SY_OK) << ended.error;
@@ -205,10 +198,7 @@ protected:
 
   /// Until it leads; it begins by itself, without waiting for an election.
   [[nodiscard]] static bool leads(Node& which) {
-    const auto limit = std::chrono::steady_clock::now() + std::chrono::seconds{60};
-    while (role(which) != SY_RAFT_LEADER && std::chrono::steady_clock::now() < limit)
-      std::this_thread::yield();
-    return role(which) == SY_RAFT_LEADER;
+    return comes([&] { return role(which) == SY_RAFT_LEADER; });
   }
 
   [[nodiscard]] HandOver hand_over() {
@@ -316,6 +306,7 @@ TEST_F(RaftSuccession, OpensTheDirectoryAnewWhenNothingComesBack) {
 TEST_F(RaftSuccession, AnswersWhoeverWaits) {
   node->unbind(one.registration());
   auto waits = begin_call(Call::Propose{"b", {}});
+  host.on_loop(0, [] {});          // the core has the call now
   const auto handed = hand_over(); // the call is in the log, and the log is handed over
   const auto ended = waits.get();
   EXPECT_EQ(ended.status, SY_CANCELLED);

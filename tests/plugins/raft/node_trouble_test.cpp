@@ -94,15 +94,6 @@ protected:
     host.on_loop(0, [this] { node->stop_timer(); });
   }
 
-  /// Until `is`, or a minute.
-  template <class Is>
-  [[nodiscard]] static bool comes(Is is) {
-    const auto limit = std::chrono::steady_clock::now() + 60s;
-    while (!is() && std::chrono::steady_clock::now() < limit)
-      std::this_thread::yield();
-    return is();
-  }
-
   [[nodiscard]] std::string trouble() const {
     try {
       node->health();
@@ -110,12 +101,6 @@ protected:
     } catch (const Failure& failure) {
       return failure.what();
     }
-  }
-
-  void restart() {
-    node->end();
-    host.on_loop(0, [this] { node->stop_timer(); });
-    make();
   }
 
   [[nodiscard]] std::shared_ptr<const SnapshotFile> snapshot_on_disk() const {
@@ -186,8 +171,7 @@ TEST_F(RaftTrouble, SaltsEachLogAnew) {
 
 TEST_F(RaftTrouble, KeepsAndNamesASnapshotWithADamagedEnd) {
   lead_with_one();
-  const auto restored = begin_call(Call::Restore{file_of("another book"), 0});
-  ASSERT_TRUE(comes([&] { return one.restored().first == "another book"; }));
+  ASSERT_EQ(begin_call(Call::Restore{file_of("another book"), 0}).get().status, SY_OK);
   EXPECT_EQ(apply("b"), "2");
   restart();
   const auto name = snapshot_on_disk()->name();
@@ -271,7 +255,8 @@ TEST_F(RaftTrouble, KeepsTheOnlySnapshotWhenTheSameIsAskedForAgain) {
   lead_with_one();
   EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
   EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
-  restart(); // what was to be removed has been
+  wait_for_files(); // what was to be removed has been
+  restart();
   EXPECT_NE(snapshot_on_disk(), nullptr);
 }
 
@@ -291,20 +276,12 @@ TEST_F(RaftTrouble, HasTheSnapshotThatItSendsUntilTheNextOneIsSent) {
 }
 
 TEST_F(RaftTrouble, LetsAnotherServerLeadWhenItCanApplyNothing) {
-  node = std::make_unique<Node>(Host{host.get()}, metrics, settings(), agreeable);
-  agreeable.node = node.get();
-  node->begin(founders(2));
+  lead_an_agreeable_one(settings());
   std::promise<void> idle; // also when it is a disk that the thread of the files waits for
   node->files().post([until = idle.get_future().share()] { until.wait(); });
   one.says = SY_INTERNAL;
-  node->bind(one.machine());
-  EXPECT_TRUE(comes([&] {
-    if (agreeable.asked) return true;
-    const bool leads = role() == SY_RAFT_LEADER;
-    if (leads && trouble().empty()) static_cast<void>(begin_call(Call::Propose{"a", {}}));
-    host.advance(leads ? kSecond / 100 : 2 * kSecond);
-    return agreeable.asked.load();
-  }));
+  static_cast<void>(begin_call(Call::Propose{"b", {}}));
+  EXPECT_TRUE(comes([&] { return agreeable.asked.load(); }));
 }
 
 TEST_F(RaftTrouble, TakesNoSnapshotOfAStateMachineThatHasJustFailed) {
