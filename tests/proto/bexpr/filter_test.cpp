@@ -130,8 +130,8 @@ TEST(BexprFilter, HasABoundForUnicodeClasses) {
   const auto* const refused = "Too many Unicode classes: at most 256 in a regular expression";
   EXPECT_EQ(with(257, R"(\pL)"), refused);
   EXPECT_EQ(with(257, R"([\P{Ogham}])"), refused);
-  EXPECT_EQ(with(256, R"(\p{Ogham})"), "FF");
-  EXPECT_EQ(with(257, R"(\\p)"), "FF");
+  EXPECT_EQ(with(256, R"(\p{Ogham})"), "FT");
+  EXPECT_EQ(with(257, R"(\\p)"), "FT");
   EXPECT_EQ(with(0, "").size(), 2U);
 }
 
