@@ -4,8 +4,8 @@
 #include <proto/consul/catalog.hpp>
 #include <proto/consul/health.hpp>
 #include <proto/consul/query.hpp>
-#include <proto/peerstream/token.hpp>
 #include <proto/settings/address.hpp>
+#include <proto/x509/certificate.hpp>
 
 #include <algorithm>
 #include <iterator>
@@ -162,7 +162,7 @@ Task<Outcome> Importer::apply_bundle(std::string content) {
   if (content.size() > kRecordMax) co_return Outcome{SY_INVALID, "it has more than 64 KiB"};
   if (!bundle.ParseFromString(content)) co_return Outcome{SY_INVALID, "it does not decode"};
   for (const auto& root : bundle.rootpems())
-    if (!peerstream::is_certificate(root))
+    if (!x509::is_certificate(root))
       co_return Outcome{SY_INVALID, "one of its roots is no certificate"};
   bundle.set_peername(peer_);
   bundle.clear_partition();

@@ -31,7 +31,4 @@ struct TokenProblem {
 /// A token that can be dialled with. Keys that it should not have are passed over.
 [[nodiscard]] boost::system::result<Token, TokenProblem> decode_token(std::string_view text);
 
-/// Begins with one in PEM.
-[[nodiscard]] bool is_certificate(const std::string& pem);
-
 } // namespace switchyard::peerstream

@@ -198,6 +198,10 @@ server_subject(const std::string& node, const std::string& dc, const std::string
   return {server, {server, node + "." + server, "localhost"}, {"127.0.0.1", "::1"}, true};
 }
 
+bool is_certificate(const std::string& pem) {
+  return certificate_of(pem) != nullptr;
+}
+
 std::string uri_of(const std::string& pem) {
   const auto certificate = certificate_of(pem);
   if (!certificate) return {};

@@ -47,6 +47,9 @@ make_authority(std::time_t now, int days, const std::string& uri = {});
 [[nodiscard]] CertificateSubject
 server_subject(const std::string& node, const std::string& dc, const std::string& domain);
 
+/// Whether `pem` holds a certificate. Nothing of it is verified.
+[[nodiscard]] bool is_certificate(const std::string& pem);
+
 /// The first URI among the names of a certificate; empty when it has none, or `pem` holds none.
 [[nodiscard]] std::string uri_of(const std::string& pem);
 
