@@ -1,5 +1,6 @@
 #include <plugins/peering/records.hpp>
 #include <proto/consul/catalog.hpp>
+#include <proto/consul/small_letters.hpp>
 
 #include <algorithm>
 #include <span>
@@ -187,11 +188,7 @@ Records::Places Records::imported_places(std::string_view peer, std::string_view
 }
 
 std::string fold(std::string_view text) {
-  std::string folded{text};
-  std::ranges::transform(folded, folded.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return folded;
+  return consul::small_letters(std::string{text});
 }
 
 } // namespace switchyard::peering

@@ -14,7 +14,7 @@ namespace switchyard::consul {
 // request is, its splitter by chance, its resolver which instances there are. Source: Consul 1.8.7,
 // what it answered (tests/vectors/consul-dialogues/chain_entries.txt).
 
-/// At most one of the last five: what the value has to be.
+/// Exactly one of `present` to `regex` says what the value has to be.
 struct HeaderMatch {
   std::string name;
   bool present = false;

@@ -108,25 +108,22 @@ bool is_config_entry_kind(std::string_view kind) noexcept {
   return std::ranges::find(kKinds, kind) != kKinds.end();
 }
 
+void check_meta(const Map<std::string>& meta, std::vector<std::string>& errors) {
+  if (!meta) return;
+  if (meta->size() > kMetaPairsMax)
+    errors.push_back("Meta exceeds maximum element count " + std::to_string(kMetaPairsMax));
+  const auto too_long = [&](const char* what, const std::string& key, std::size_t max) {
+    errors.push_back(what + bexpr::quote(key) + " exceeds maximum length " + std::to_string(max));
+  };
+  for (const auto& [key, value] : *meta) {
+    if (key.size() > kMetaKeyMax) too_long("Meta key ", key, kMetaKeyMax);
+    if (value.size() > kMetaValueMax) too_long("Meta value for key ", key, kMetaValueMax);
+  }
+}
+
 std::string refuse_meta(const Map<std::string>& meta) {
   std::vector<std::string> errors;
-  if (meta && meta->size() > kMetaPairsMax) {
-    errors.push_back("Meta exceeds maximum element count " + std::to_string(kMetaPairsMax));
-  }
-  if (meta) {
-    for (const auto& [key, value] : *meta) {
-      if (key.size() > kMetaKeyMax) {
-        errors.push_back(
-            "Meta key " + bexpr::quote(key) + " exceeds maximum length " +
-            std::to_string(kMetaKeyMax));
-      }
-      if (value.size() > kMetaValueMax) {
-        errors.push_back(
-            "Meta value for key " + bexpr::quote(key) + " exceeds maximum length " +
-            std::to_string(kMetaValueMax));
-      }
-    }
-  }
+  check_meta(meta, errors);
   return several(errors);
 }
 

@@ -73,6 +73,9 @@ struct ConfigEntryHead : RaftIndex {
 /// True for the seven kinds of Consul 1.8.7 and for "exported-services".
 [[nodiscard]] bool is_config_entry_kind(std::string_view kind) noexcept;
 
+/// Appends what is wrong with the Meta of an entry or of an intention, in Consul's words.
+void check_meta(const Map<std::string>& meta, std::vector<std::string>& errors);
+
 /// Why no entry of any kind may have that Meta, in Consul's words; empty if it may.
 [[nodiscard]] std::string refuse_meta(const Map<std::string>& meta);
 

@@ -1,4 +1,5 @@
 #include <proto/consul/distance.hpp>
+#include <proto/consul/truncated.hpp>
 
 #include <cmath>
 #include <limits>
@@ -8,13 +9,6 @@ namespace {
 
 constexpr std::vector<double>::size_type dimensions_of(const NetworkCoordinate& coordinate) {
   return coordinate.vec ? coordinate.vec->size() : 0;
-}
-
-/// A float as an int64 the way Go converts it on amd64.
-std::int64_t truncated(double number) {
-  constexpr double kLimit = 0x1p63;
-  return number >= -kLimit && number < kLimit ? static_cast<std::int64_t>(number)
-                                              : std::numeric_limits<std::int64_t>::min();
 }
 
 /// The segment that counts for two sets: the only one of either, the second's first.

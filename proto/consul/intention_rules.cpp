@@ -1,4 +1,4 @@
-#include <proto/bexpr/literal.hpp>
+#include <proto/consul/config_entry.hpp>
 #include <proto/consul/intention_rules.hpp>
 #include <proto/consul/several.hpp>
 
@@ -28,19 +28,6 @@ void check_wildcards(
     errors.push_back(side + "Name: exact value cannot follow wildcard namespace");
 }
 
-void check_sizes(const Intention& intention, std::vector<std::string>& errors) {
-  if (intention.description.size() > 512)
-    errors.emplace_back("Description exceeds maximum length 512");
-  if (!intention.meta) return;
-  if (intention.meta->size() > 64) errors.emplace_back("Meta exceeds maximum element count 64");
-  for (const auto& [key, value] : *intention.meta) {
-    if (key.size() > 128)
-      errors.push_back("Meta key " + bexpr::quote(key) + " exceeds maximum length 128");
-    if (value.size() > 512)
-      errors.push_back("Meta value for key " + bexpr::quote(key) + " exceeds maximum length 512");
-  }
-}
-
 } // namespace
 
 void normalize(Intention& intention) {
@@ -57,7 +44,9 @@ std::string refuse(const Intention& intention) {
   if (intention.destination_name.empty()) errors.emplace_back("DestinationName must be set");
   check_wildcards("Source", intention.source_ns, intention.source_name, errors);
   check_wildcards("Destination", intention.destination_ns, intention.destination_name, errors);
-  check_sizes(intention, errors);
+  if (intention.description.size() > 512)
+    errors.emplace_back("Description exceeds maximum length 512");
+  check_meta(intention.meta, errors);
   if (intention.action != "allow" && intention.action != "deny")
     errors.emplace_back("Action must be set to 'allow' or 'deny'");
   if (intention.source_type != "consul") errors.emplace_back("SourceType must be set to 'consul'");

@@ -1,4 +1,5 @@
 #include <proto/consul/interpolation.hpp>
+#include <proto/consul/truncated.hpp>
 
 #include <array>
 #include <charconv>
@@ -262,12 +263,6 @@ std::string text_of(const Value& value) {
   if (const auto* text = std::get_if<std::string>(&value)) return *text;
   if (const auto* real = std::get_if<double>(&value)) return text_of(*real);
   return std::to_string(std::get<std::int64_t>(value));
-}
-
-/// A float as an int64, as Go has it on amd64.
-std::int64_t truncated(double value) {
-  return value >= -0x1p63 && value < 0x1p63 ? static_cast<std::int64_t>(value)
-                                            : std::numeric_limits<std::int64_t>::min();
 }
 
 /// A text is never a number here: a Consul panics when one is (README.md).
