@@ -117,8 +117,7 @@ boost::system::result<void> Session::on_syn(std::uint32_t id, Events& events) {
   if (id == 0) return Error::StreamZero;
   if (is_open(id)) return Error::StreamReused;
 
-  if (going_away_ || streams_.size() >= limits_->streams_max ||
-      unaccepted_ >= limits_->accept_backlog) {
+  if (streams_.size() >= limits_->streams_max || unaccepted_ >= limits_->accept_backlog) {
     put(FrameType::WindowUpdate, bits(Flag::Rst), id, 0);
     return {};
   }
@@ -202,7 +201,7 @@ void Session::resume(Events& events) {
 }
 
 boost::system::result<std::uint32_t> Session::open() {
-  if (going_away_ || leaving_ || peer_going_away_) return Error::GoingAway;
+  if (leaving_ || peer_going_away_) return Error::GoingAway;
   if (opening_ >= limits_->accept_backlog) return Error::BacklogFull;
   if (streams_.size() >= limits_->streams_max) return Error::StreamLimit;
   while (next_id_ < kLastId && is_open(next_id_))
@@ -268,11 +267,6 @@ void Session::consumed(std::uint32_t id, std::size_t count) {
 
   put(FrameType::WindowUpdate, 0, id, found->grantable);
   found->receive_window += std::exchange(found->grantable, 0u);
-}
-
-void Session::go_away(GoAwayCode code) {
-  going_away_ = true;
-  put(FrameType::GoAway, 0, 0, static_cast<std::uint32_t>(code));
 }
 
 void Session::say_farewell() {

@@ -65,9 +65,6 @@ public:
   /// Does nothing for a stream that is gone.
   void consumed(std::uint32_t stream, std::size_t count);
 
-  /// Tells the peer to open no more streams; those it opens nevertheless are answered with RST.
-  void go_away(GoAwayCode code);
-
   /// Asks the peer to open no more streams, and accepts those that it opens before it knows: sends
   /// a ping behind the GoAway, whose answer is on_farewell_heard(). One that opens streams in one
   /// thread and answers pings in another (hashicorp/yamux) may have sent the answer first.
@@ -147,12 +144,11 @@ private:
   std::uint32_t opening_ = 0;    ///< our streams that wait for the peer's ACK
   std::uint32_t unaccepted_ = 0; ///< the peer's streams that wait for ours
   std::uint32_t next_ping_ = 0;
-  bool heard_ = false;        ///< the peer has sent something since the last deadline
-  bool probing_ = false;      ///< a ping is out, deadline_ is its time limit
-  bool held_back_ = false;    ///< a stream waits for room in output()
-  std::uint32_t resumed_ = 0; ///< was the last that got some
-  bool going_away_ = false;
-  bool leaving_ = false;
+  bool heard_ = false;                    ///< the peer has sent something since the last deadline
+  bool probing_ = false;                  ///< a ping is out, deadline_ is its time limit
+  bool held_back_ = false;                ///< a stream waits for room in output()
+  std::uint32_t resumed_ = 0;             ///< was the last that got some
+  bool leaving_ = false;                  ///< our GoAway is out
   std::optional<std::uint32_t> farewell_; ///< the ping behind our GoAway, until it is answered
   bool peer_going_away_ = false;
 };

@@ -27,8 +27,7 @@ void YamuxPeer::reset(std::uint32_t stream) {
 }
 
 void YamuxPeer::go_away() {
-  session_.go_away(yamux::GoAwayCode::Normal);
-  flush();
+  socket_.send({"\0\3\0\0\0\0\0\0\0\0\0\0", yamux::kHeaderSize}); // alone, as Go sends it
 }
 
 std::string YamuxPeer::receive(std::uint32_t stream, std::size_t size) {

@@ -468,16 +468,6 @@ TEST(YamuxSession, HoldsTheWholeBacklogOfConsul) {
   EXPECT_EQ(server.session.output().size(), 44 * kHeaderSize);
 }
 
-TEST(YamuxSession, TakesNoStreamsAfterItsOwnGoAway) {
-  Side server{Role::Server};
-  ASSERT_FALSE(server.receive(window(1, kSyn)));
-  server.session.go_away(GoAwayCode::Normal);
-  ASSERT_FALSE(server.receive(window(3, kSyn) + data(3, "x") + data(1, "y") + ping(kSyn, 2)));
-  EXPECT_EQ(server.sent(), "goaway 0 0\nwindow RST 3 0\nping ACK 0 2\n");
-  EXPECT_EQ(server.app.received, (std::map<std::uint32_t, std::size_t>{{1, 1}}));
-  EXPECT_EQ(server.session.open().error(), Error::GoingAway);
-}
-
 // What the peer opens before it knows is taken, and what it was about to open when it answered.
 TEST(YamuxSession, TakesStreamsThatMeetItsFarewell) {
   Side server{Role::Server};
