@@ -1,5 +1,7 @@
 #pragma once
 
+#include <proto/sniff/tag.hpp>
+
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -18,13 +20,13 @@ struct AlpnName {
 
 /// Consul's names in the order in which its server prefers them. Source: README.md, "ALPN".
 inline constexpr std::array<AlpnName, 9> kAlpnNames{{
-    {"consul/rpc-single", 0},
-    {"consul/raft", 1},
-    {"consul/rpc-multi", 4},
-    {"consul/rpc-snapshot", 5},
-    {"consul/rpc-gossip", 6},
-    {"consul/rpc-grpc", 8},
-    {"consul/raft-forwarding", 9},
+    {"consul/rpc-single", kRpcTag},
+    {"consul/raft", kRaftTag},
+    {"consul/rpc-multi", kMultiplexTag},
+    {"consul/rpc-snapshot", kSnapshotTag},
+    {"consul/rpc-gossip", kGossipTag},
+    {"consul/rpc-grpc", kGrpcTag},
+    {"consul/raft-forwarding", kRaftForwardingTag},
     {"consul/wan-gossip/packet", std::nullopt},
     {"consul/wan-gossip/stream", std::nullopt},
 }};
