@@ -9,9 +9,11 @@ namespace switchyard::msgpack {
 namespace {
 
 /// Recursion ends at Limits::depth_max, which the reader enforces.
-std::optional<Error> read(Reader& in, Value& value) {
+void read(Reader& in, Value& value) {
   const auto [head, payload] = in.token();
   switch (head.kind) {
+  case Kind::Reserved: // the reader has failed
+  case Kind::Extension:
   case Kind::Nil: break;
   case Kind::Bool: value.content = head.number == 1; break;
   case Kind::Unsigned: value.content = head.number; break;
@@ -30,25 +32,20 @@ std::optional<Error> read(Reader& in, Value& value) {
   case Kind::Binary: value.content = std::string{payload}; break;
   case Kind::Array: {
     auto& elements = value.content.emplace<Value::Array>();
-    for (auto left = head.number; left != 0 && in.progress() == Progress::Good; --left) {
-      if (const auto error = read(in, elements.emplace_back())) return error;
-    }
+    for (auto left = head.number; left != 0 && in.progress() == Progress::Good; --left)
+      read(in, elements.emplace_back());
     break;
   }
   case Kind::Map: {
     auto& pairs = value.content.emplace<Value::Map>();
     for (auto left = head.number; left != 0 && in.progress() == Progress::Good; --left) {
       auto& pair = pairs.emplace_back();
-      if (const auto error = read(in, pair.key)) return error;
-      if (const auto error = read(in, pair.value)) return error;
+      read(in, pair.key);
+      read(in, pair.value);
     }
     break;
   }
-  case Kind::Extension:
-  case Kind::Reserved: return Error::WrongType;
   }
-  if (in.progress() == Progress::Malformed) return in.error();
-  return std::nullopt;
 }
 
 /// Writes one content; recursion is as deep as the tree.
@@ -104,7 +101,8 @@ boost::system::result<std::optional<DecodedValue>>
 decode_value(std::span<const std::byte> bytes, const Limits& limits) {
   Reader in{bytes, limits};
   DecodedValue decoded;
-  if (const auto error = read(in, decoded.value)) return *error;
+  read(in, decoded.value);
+  if (in.progress() == Progress::Malformed) return in.error();
   if (in.progress() == Progress::Cut) return std::nullopt;
   decoded.size = in.size();
   return decoded;

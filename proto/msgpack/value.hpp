@@ -16,10 +16,10 @@ namespace switchyard::msgpack {
 
 struct Pair;
 
-/// Any object as a tree that owns its content, for tools and tests; a service reads its structures
-/// with a Reader and skips what it does not know. Maps keep the order they had on the wire, so what
-/// Consul wrote comes out byte for byte. What others may write differently comes out as Consul
-/// would write it: bin as str, integers in the smallest format.
+/// Any object as a tree that owns its content, for who does not know its structure; others use a
+/// Reader. Maps keep the order they had on the wire, so what Consul wrote comes out byte for byte.
+/// What others may write differently comes out as Consul would write it: bin as str, integers in
+/// the smallest format. An extension, which no Go program in this dialect writes, is nil.
 struct Value {
   using Array = std::vector<Value>;
   using Map = std::vector<Pair>;
@@ -56,9 +56,9 @@ struct DecodedValue {
   std::size_t size = 0;
 };
 
-/// Reads the object at the start of `bytes`; nullopt while it is cut short. Fails with any Error;
-/// with WrongType only for an extension, which no Go program in this dialect writes.
-/// The tree may take some 50 times the bytes: set `limits` accordingly.
+/// Reads the object at the start of `bytes`; nullopt while it is cut short. Fails with
+/// Error::Reserved, TooDeep or TooLarge. Each value takes 40 bytes in the tree, and may have come
+/// in one: the caller bounds their number.
 [[nodiscard]] boost::system::result<std::optional<DecodedValue>>
 decode_value(std::span<const std::byte> bytes, const Limits& limits = {});
 

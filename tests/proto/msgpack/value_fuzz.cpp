@@ -21,9 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto decoded = decode_value(bytes);
   const auto extent = Extent{}.scan(bytes);
   if (!decoded) {
-    require(
-        decoded.error() == Error::WrongType ||
-        (extent.has_error() && extent.error() == decoded.error()));
+    require(extent.has_error() && extent.error() == decoded.error());
     return 0;
   }
   require(extent.has_value() && extent->has_value() == decoded->has_value());

@@ -27,6 +27,7 @@ TEST(MsgpackValue, ComesOutAsConsulWritesIt) {
       {"str8 and bin", "92 d9 01 'x' c4 01 'y'", "92 a1 'x' a1 'y'"},
       {"map16 that is small", "de 00 01 a1 'a' dc 00 00", "81 a1 'a' 90"},
       {"maps keep their order", "82 a1 'b' 01 a1 'a' 02", "82 a1 'b' 01 a1 'a' 02"},
+      {"an extension", "92 d4 05 'x' 01", "92 c0 01"},
       {"keys of any kind", "82 01 02 90 80", "82 01 02 90 80"},
   };
 
@@ -58,7 +59,6 @@ TEST(MsgpackValue, WaitsOrRefuses) {
   EXPECT_EQ(decode_value(wire("92 01 a5 'xy'")).value().has_value(), false);
   EXPECT_EQ(decode_value(wire("dd 02 ff ff ff")).value().has_value(), false);
   EXPECT_EQ(decode_value(wire("dd ff ff ff ff")).error(), Error::TooLarge);
-  EXPECT_EQ(decode_value(wire("91 d4 05 'x'")).error(), Error::WrongType);
   EXPECT_EQ(decode_value(wire("81 c1 01")).error(), Error::Reserved);
   EXPECT_EQ(decode_value(wire("91 91 91 01"), {.depth_max = 2}).error(), Error::TooDeep);
 }
