@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <limits>
 
 // How values of each type are read and written, and how a structure lists its fields. For the files
 // that define structures; who uses these includes structure.hpp at most.
@@ -20,7 +21,7 @@ struct Codec<Value> {
   static constexpr bexpr::Shape kShape{.kind = bexpr::Shape::Kind::Unsigned};
 
   static void read(msgpack::Reader& reader, Value& value) {
-    value = static_cast<Value>(reader.unsigned_integer());
+    value = static_cast<Value>(reader.unsigned_integer(std::numeric_limits<Value>::max()));
   }
 
   static void write(msgpack::Writer& writer, Value value) { writer.unsigned_integer(value); }
@@ -146,7 +147,7 @@ struct Codec<std::optional<Value>> {
   }
 };
 
-/// What the elements of all lists may take in memory for each byte that was read, beside
+/// What the elements of all lists and maps may take in memory for each byte that was read, beside
 /// Limits::list_bytes. Nil is one byte, and an element of a transaction more than two thousand.
 inline constexpr std::size_t kListFactor = 16;
 
@@ -183,6 +184,7 @@ struct Codec<std::map<std::string, Element, std::less<>>> {
     value.clear();
     const auto pairs = reader.map();
     for (std::uint32_t i = 0; i < pairs && reader.progress() == msgpack::Progress::Good; ++i) {
+      if (!reader.keep_element(sizeof(typename Value::value_type), kListFactor)) return;
       auto& element = value[std::string{reader.string()}];
       element = {};
       if (!reader.nil()) Codec<Element>::read(reader, element);

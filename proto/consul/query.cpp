@@ -15,20 +15,21 @@ Structure QuerySource::structure() {
 
 std::vector<std::byte> without_wait(std::span<const std::byte> body) {
   msgpack::Reader reader{body};
+  std::vector<std::byte> changed;
+  std::size_t copied = 0;
   for (auto pairs = reader.map(); pairs > 0; --pairs) {
-    const bool wait = reader.string() == "MinQueryIndex";
-    const auto begin = reader.size();
+    const bool wait = reader.key() == "MinQueryIndex";
+    const auto before = body.first(reader.size()).subspan(copied);
     static_cast<void>(reader.skip());
-    if (reader.progress() != msgpack::Progress::Good) break;
+    if (reader.progress() != msgpack::Progress::Good) return {};
     if (!wait) continue;
-    const auto head = body.first(begin);
-    const auto rest = body.subspan(reader.size());
-    std::vector<std::byte> changed{head.begin(), head.end()};
+    changed.insert(changed.end(), before.begin(), before.end());
     changed.push_back(std::byte{0});
-    changed.insert(changed.end(), rest.begin(), rest.end());
-    return changed;
+    copied = reader.size();
   }
-  return {};
+  const auto rest = body.subspan(copied);
+  if (copied != 0) changed.insert(changed.end(), rest.begin(), rest.end());
+  return changed;
 }
 
 Structure DCSpecificRequest::structure() {

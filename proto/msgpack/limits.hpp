@@ -16,8 +16,8 @@ struct Limits {
   std::uint32_t bytes_max = 64U << 20; ///< of the whole object
   std::uint32_t depth_max = kDepthMax; ///< arrays and maps inside each other; at most kDepthMax
 
-  /// What the elements of all lists may take in memory, beside a multiple of the bytes that they
-  /// came in: for who reads them into structures.
+  /// What the elements of all lists and maps may take in memory, beside a multiple of the bytes
+  /// that they came in: for who reads them into structures.
   std::size_t list_bytes = 64U << 20;
 };
 

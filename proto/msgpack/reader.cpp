@@ -1,5 +1,6 @@
 #include <proto/msgpack/reader.hpp>
 
+#include <algorithm>
 #include <bit>
 #include <limits>
 
@@ -32,13 +33,15 @@ namespace switchyard::msgpack {
   }
 }
 
-[[gnu::flatten]] std::uint64_t Reader::unsigned_integer() noexcept {
+[[gnu::flatten]] std::uint64_t Reader::unsigned_integer(std::uint64_t max) noexcept {
   const auto head = token().head;
   switch (head.kind) {
   case Kind::Nil: return 0;
-  case Kind::Unsigned: return head.number;
   case Kind::Signed:
-    if (static_cast<std::int64_t>(head.number) >= 0) return head.number;
+    max = std::min<std::uint64_t>(max, std::numeric_limits<std::int64_t>::max());
+    [[fallthrough]];
+  case Kind::Unsigned:
+    if (head.number <= max) return head.number;
     fail(Error::OutOfRange);
     return 0;
   default: fail(Error::WrongType); return 0;

@@ -2,6 +2,7 @@
 
 #include <proto/msgpack/nesting.hpp>
 
+#include <limits>
 #include <span>
 #include <string_view>
 
@@ -37,7 +38,8 @@ public:
   [[nodiscard]] bool nil() noexcept;
 
   [[nodiscard]] bool boolean() noexcept; ///< the integers 0 and 1 count as well
-  [[nodiscard]] std::uint64_t unsigned_integer() noexcept;
+  [[nodiscard]] std::uint64_t
+  unsigned_integer(std::uint64_t max = std::numeric_limits<std::uint64_t>::max()) noexcept;
   [[nodiscard]] std::int64_t signed_integer() noexcept;
   [[nodiscard]] double real() noexcept; ///< any float or integer
   [[nodiscard]] std::string_view string() noexcept;
@@ -67,9 +69,9 @@ public:
   /// What is wrong. Only while progress() is Malformed.
   [[nodiscard]] Error error() const noexcept { return error_; }
 
-  /// The next element of a list is to take `size` bytes in memory. False, and the reading ends with
-  /// Error::TooLarge, when those before it take more than Limits::list_bytes and `factor` for each
-  /// byte that was read.
+  /// The next element of a list or map is to take `size` bytes in memory. False, and the reading
+  /// ends with Error::TooLarge, when those before it take more than Limits::list_bytes and `factor`
+  /// for each byte that was read.
   [[nodiscard]] bool keep_element(std::size_t size, std::size_t factor) noexcept {
     if (kept_ > list_bytes_ + factor * at_) fail(Error::TooLarge);
     kept_ += size;
@@ -87,7 +89,7 @@ private:
 
   std::span<const std::byte> bytes_;
   std::size_t list_bytes_;
-  std::size_t kept_ = 0; ///< by elements of lists
+  std::size_t kept_ = 0; ///< by elements of lists and maps
   std::size_t at_ = 0;
   Progress progress_ = Progress::Good;
   Error error_ = Error::WrongType;

@@ -1,5 +1,6 @@
 #include <proto/bexpr/filter.hpp>
 #include <proto/consul/catalog.hpp>
+#include <proto/consul/chain_entries.hpp>
 #include <proto/consul/error.hpp>
 #include <proto/consul/health.hpp>
 #include <proto/consul/kvs.hpp>
@@ -52,6 +53,9 @@ TEST(ConsulStructure, IsAskedForWithoutWaiting) {
       {"82 a3 'Key' a1 'k' ad 'MinQueryIndex' cd 01 2c",
        "82 a3 'Key' a1 'k' ad 'MinQueryIndex' 00"},
       {"82 ad 'MinQueryIndex' 07 a3 'Key' a1 'k'", "82 ad 'MinQueryIndex' 00 a3 'Key' a1 'k'"},
+      {"82 01 c0 ad 'MinQueryIndex' 05", "82 01 c0 ad 'MinQueryIndex' 00"},
+      {"82 ad 'MinQueryIndex' 04 ad 'MinQueryIndex' 05",
+       "82 ad 'MinQueryIndex' 00 ad 'MinQueryIndex' 00"},
       {"81 a3 'Key' a1 'k'", ""},
       {"82 a3 'Key' a1 'k' ad 'MinQueryIndex' cd 01", ""}, // cut
       {"93 01 02 03", ""},
@@ -200,6 +204,23 @@ TEST(ConsulStructure, CountsWhatAllListsTakeTogether) {
   };
   EXPECT_TRUE(request(1));
   EXPECT_EQ(request(15).error(), msgpack::Error::TooLarge);
+}
+
+TEST(ConsulStructure, CountsWhatMapsTake) {
+  auto bytes = wire("81 a8 'Failover' de 00 ff");
+  for (int key = 0; key < 0xff; ++key)
+    bytes.insert(bytes.end(), {std::byte{0xa1}, static_cast<std::byte>(key), std::byte{0xc0}});
+  EXPECT_EQ(decode<ServiceResolver>(bytes)->failover->size(), 0xffU);
+  EXPECT_EQ(decode<ServiceResolver>(bytes, {.list_bytes = 1000}).error(), msgpack::Error::TooLarge);
+}
+
+TEST(ConsulStructure, CutsNoNumberToFitItsField) {
+  const auto retries = [](const std::string& number) {
+    return decode<RouteDestination>(wire("81 aa 'NumRetries' " + number));
+  };
+  EXPECT_EQ(retries("cf 00 00 00 00 ff ff ff ff")->num_retries, 0xffff'ffffU);
+  EXPECT_EQ(retries("cf 00 00 00 01 00 00 00 01").error(), msgpack::Error::OutOfRange);
+  EXPECT_EQ(retries("d3 00 00 00 01 00 00 00 01").error(), msgpack::Error::OutOfRange);
 }
 
 TEST(ConsulStructure, CopiesTimesOfTheLengthThatGoWrites) {
