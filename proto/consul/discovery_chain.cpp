@@ -145,6 +145,7 @@ private:
       if (nodes_.contains(node)) return node;
       note_protocol(target.service);
       if (!chain_.problem.empty()) return {};
+      entries_.spend(order.size());
       const auto again = std::ranges::find(order, target.id()) != order.end();
       order.push_back(target.id());
       if (again) return refuse("detected circular resolver redirect: [" + joined(order) + "]");
@@ -223,6 +224,7 @@ private:
 
   /// Splitters that send requests back to each other.
   void find_circle(const Node& node) {
+    entries_.spend(way_.size()); // may be longer than kDepthMax: split() has met its end first
     const auto on_way = std::ranges::find(way_, node) != way_.end();
     way_.push_back(node);
     if (on_way) {

@@ -14,17 +14,17 @@ constexpr std::size_t kNameMax = 4096;
 
 /// Calls `visit(path, text)` for each text of a query's Service in the order of Go's declaration,
 /// maps by their keys, until one returns a problem.
-template <class Visit>
-std::optional<NoTemplate> walk(ServiceQuery& service, Visit visit) {
+template <class Service, class Visit>
+std::optional<NoTemplate> walk(Service& service, Visit visit) {
   std::optional<NoTemplate> problem;
-  const auto text = [&](const std::string& path, std::string& value) {
+  const auto text = [&](const std::string& path, auto& value) {
     if (!problem) problem = visit(path, value);
   };
-  const auto list = [&](const std::string& path, List<std::string>& values) {
-    for (std::size_t i = 0; values && i < values->size(); ++i)
+  const auto list = [&](const std::string& path, auto& values) {
+    for (std::size_t i = 0; !problem && values && i < values->size(); ++i)
       text(path + '[' + std::to_string(i) + ']', (*values)[i]);
   };
-  const auto map = [&](const std::string& path, Map<std::string>& values) {
+  const auto map = [&](const std::string& path, auto& values) {
     if (!values) return;
     for (auto& [key, value] : *values)
       text(path + '[' + key + ']', value);
@@ -79,6 +79,17 @@ std::vector<std::string> matches_of(const RE2* regexp, std::string_view name) {
   return matches;
 }
 
+/// Two bytes of "1+1+1" are an expression of more than a hundred, and an empty text is one too.
+bool has_much_text(const ServiceQuery& service) {
+  constexpr std::size_t kTextsMax = 64U << 10;
+  std::size_t size = 0;
+  const auto count = [&](const std::string&, const std::string& text) {
+    size += text.size() + 1;
+    return size > kTextsMax ? std::optional{NoTemplate{}} : std::nullopt;
+  };
+  return walk(service, count).has_value();
+}
+
 bool takes_long(const RE2& regexp, std::string_view name) {
   constexpr std::size_t kStepsMax = 20'000'000; // less than a second
   return static_cast<std::size_t>(regexp.ProgramSize()) * name.size() > kStepsMax;
@@ -93,7 +104,8 @@ bool is_template(const PreparedQuery& query) noexcept {
 bool is_costly(const PreparedQuery& query) {
   constexpr std::size_t kRegexpMax = 4096; // RE2 takes 30 KiB for each \pL before it says no
   if (!is_template(query)) return false;
-  if (query.template_options.regexp.size() > kRegexpMax) return true;
+  if (query.template_options.regexp.size() > kRegexpMax || has_much_text(query.service))
+    return true;
   const RE2 regexp{query.template_options.regexp, RE2::Quiet};
   return regexp.ok() && takes_long(regexp, query.name);
 }

@@ -18,9 +18,9 @@ struct NoTemplate {
 /// True for a query that is to be compiled: one that says a type of template.
 [[nodiscard]] bool is_template(const PreparedQuery& query) noexcept;
 
-/// True for a template whose regular expression could take seconds to be read, or over its name,
-/// where compile() tries it. To be asked before it is in a log: what is there, every version has to
-/// take.
+/// True for a template with more than 64 KiB of texts, or whose regular expression could take
+/// seconds to be read, or over its name, where compile() tries it. To be asked before it is in a
+/// log: what is there, every version has to take.
 [[nodiscard]] bool is_costly(const PreparedQuery& query);
 
 /// A prepared query that stands for all names that begin with its own. Immutable; any thread.

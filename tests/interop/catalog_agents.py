@@ -80,6 +80,18 @@ class Agents(unittest.TestCase):
         self.ask("PreparedQuery.Apply", {"Op": "create", "Query": query | {"Name": "a"}})
         self.assertIn("name is too long", self.speaker.call("PreparedQuery.Execute", pack(HERE | {"QueryIDOrName": query["Name"]}))[0])
 
+    def test_no_service_holds_what_would_be_a_tree_of_gigabytes(self):
+        def error(**more):
+            return self.speaker.call("Catalog.Register", pack(HERE | {"Node": "n1", "Address": "10.0.0.1", "Service": {"Service": "web"} | more}))[0]
+
+        many, deep = [None] * 60_000, None
+        for _ in range(49):
+            deep = [deep]
+        self.assertEqual(error(Proxy={"Config": {"a": many}}), "")
+        self.assertIn("more than 100000 values", error(Proxy={"Config": {"a": many}, "Upstreams": [{"Config": {"b": many}}]}))
+        self.assertIn("more than 100000 values", error(Connect={"SidecarService": {"Tags": many, "Checks": many}}))
+        self.assertIn("Config is nested more than 48", error(Proxy={"Config": {"a": deep}}))
+
     def test_who_was_lost_is_found_by_its_calls(self):
         """As after a restored archive, or a Consul that has led before."""
         lost = {"CheckID": "serfHealth", "Name": "Serf Health Status", "Status": "critical", "Output": "Agent not live or unreachable"}

@@ -87,8 +87,11 @@ void prepare_query(const Reader& state, const std::string& op, consul::PreparedQ
   }
   try {
     refuse(query);
-    if (consul::is_costly(query))
-      throw Refusal{"the Regexp is too large, by itself or for so long a Name"};
+    if (consul::is_costly(query)) {
+      throw Refusal{
+          "the texts of Service have more than 64 KiB, or the Regexp is too large, by itself or "
+          "for so long a Name"};
+    }
   } catch (const Refusal& refusal) {
     throw Refusal{std::string{"Invalid prepared query: "} + refusal.what()};
   }

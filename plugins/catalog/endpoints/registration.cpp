@@ -15,19 +15,32 @@ namespace {
 // Bytes of the name of a node in all checks of a request, each of which gets it.
 constexpr std::size_t kNamesMax = 64U << 20;
 
-/// Answers wrap it in a few more levels, and a server that passes one on reads msgpack::kDepthMax.
-void refuse_depth(const consul::Object& value, std::string_view name) {
+/// What a service has without a structure of ours. Answers wrap it in a few more levels, and a
+/// server that passes one on reads msgpack::kDepthMax; filters, subscriptions and peers get a tree
+/// of it, in which a value of one byte takes forty and more.
+void refuse_large_objects(const consul::NodeService& service) {
   constexpr msgpack::Limits kLimits{.depth_max = 48};
-  msgpack::Reader reader{value.bytes, kLimits};
-  reader.skip();
-  if (reader.progress() == msgpack::Progress::Malformed)
-    throw Refusal{std::string{name} + " is nested more than 48 levels deep"};
-}
-
-void refuse_depth(const consul::Map<consul::Object>& config) {
-  if (!config) return;
-  for (const auto& [key, value] : *config)
-    refuse_depth(value, "a value of Config");
+  constexpr std::size_t kValuesMax = 100'000;
+  std::size_t values = 0;
+  const auto look_at = [&](const consul::Object& object, std::string_view name) {
+    for (msgpack::Reader reader{object.bytes, kLimits}; reader.size() < object.bytes.size();) {
+      static_cast<void>(reader.token());
+      if (reader.progress() != msgpack::Progress::Good)
+        throw Refusal{std::string{name} + " is nested more than 48 levels deep"};
+      if (++values > kValuesMax)
+        throw Refusal{"SidecarService and Config of a service hold more than 100000 values"};
+    }
+  };
+  const auto look_at_config = [&](const consul::Map<consul::Object>& config) {
+    if (!config) return;
+    for (const auto& [key, value] : *config)
+      look_at(value, "a value of Config");
+  };
+  look_at(service.connect.sidecar_service, "SidecarService");
+  look_at_config(service.proxy.config);
+  if (!service.proxy.upstreams) return;
+  for (const auto& upstream : *service.proxy.upstreams)
+    look_at_config(upstream.config);
 }
 
 void refuse_id(const std::string& id) {
@@ -56,6 +69,7 @@ void prepare(const consul::Node& node) {
 }
 
 void prepare(consul::NodeService& service) {
+  refuse_large_objects(service);
   if (const auto wrong = problems_of(service); !wrong.empty()) throw Refusal{wrong};
   if (service.id.empty()) service.id = service.service;
   if (!service.id.empty() && service.service.empty()) {
@@ -63,11 +77,6 @@ void prepare(consul::NodeService& service) {
   }
   for (const std::string_view any : {"0.0.0.0", "::", "[::]"})
     if (service.address == any) throw Refusal{"Invalid service address"};
-  refuse_depth(service.connect.sidecar_service, "SidecarService");
-  refuse_depth(service.proxy.config);
-  if (!service.proxy.upstreams) return;
-  for (const auto& upstream : *service.proxy.upstreams)
-    refuse_depth(upstream.config);
 }
 
 void prepare(consul::HealthCheck& check) {

@@ -78,6 +78,23 @@ TEST_F(DiscoveryChain, IsRefusedWhenRoutesTimesDatacentersAreTooMany) {
   EXPECT_EQ(grow_to(1000), R"(discovery chain "web" is too long)");
 }
 
+TEST_F(DiscoveryChain, TellsOfWorkThatGrowsWithTheSquareOfAWay) {
+  constexpr std::size_t kLength = 3000;
+  std::size_t spent = 0;
+  entries.spend = [&](std::size_t work) { spent += work; };
+  auto& routes = routers["web"].routes.emplace();
+  for (auto i = kLength; i > 0; --i) { // the end of the way first, so that no step of it is deep
+    split("s" + std::to_string(i), {"s" + std::to_string(i + 1)});
+    routes.emplace_back().destination.emplace().service = "s" + std::to_string(i);
+    resolvers["r" + std::to_string(i)].redirect.emplace().service = "r" + std::to_string(i + 1);
+  }
+  for (const auto* service : {"web", "r1"}) {
+    spent = 0;
+    EXPECT_EQ(follow_chain(entries, service).problem, "") << service;
+    EXPECT_GT(spent, kLength * kLength / 2) << service;
+  }
+}
+
 TEST_F(DiscoveryChain, EndsSomewhere) {
   for (int i = 0; i < 5000; ++i)
     split("s" + std::to_string(i), {"s" + std::to_string(i + 1)});

@@ -149,6 +149,22 @@ TEST(ConsulQueryTemplate, IsCostlyByItsExpressionTimesItsName) {
   EXPECT_TRUE(is_costly(query));
 }
 
+TEST(ConsulQueryTemplate, IsCostlyByAllItsTextsTogether) {
+  PreparedQuery query;
+  query.service.service = "${1";
+  for (int i = 0; i < 20'000; ++i)
+    query.service.service += "+1";
+  query.service.service += '}';
+  query.service.tags = {{query.service.service}};
+  EXPECT_FALSE(is_costly(query)) << "nothing is parsed of what is no template";
+  query.template_options.type = "name_prefix_match";
+  EXPECT_TRUE(is_costly(query));
+  query.service.tags.reset();
+  EXPECT_FALSE(is_costly(query));
+  query.service.tags.emplace(100'000);
+  EXPECT_TRUE(is_costly(query)) << "empty ones are compiled too";
+}
+
 TEST(ConsulQueryTemplate, ExpressionsHaveABoundedDepth) {
   for (const std::string open : {"(", "-", "\"${", "match("}) {
     std::string text = "${";
