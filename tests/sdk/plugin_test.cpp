@@ -90,6 +90,20 @@ struct Choosy {
   std::string does;
 };
 
+/// Answers as a plugin in C does.
+struct Sick {
+  Sick(Host, std::string_view) {}
+
+  sy_status health() { return SY_BUSY; }
+
+  sy_status serve_descriptor(std::uint32_t, const sy_descriptor&) { return SY_LIMIT; }
+
+  void drain(std::chrono::nanoseconds, DrainDone done) { done(); }
+
+  void abort_all() {}
+};
+
+constexpr auto kSick = Plugin<Sick>::describe("com.example.sick", "1.0.0", "{}");
 constexpr auto kFull = Plugin<Full>::describe("com.example.full", "1.2.3", "{}");
 constexpr auto kLeast = Plugin<Least>::describe("com.example.least", "1.0.0", "{}");
 constexpr auto kChoosy = Plugin<Choosy>::describe("com.example.choosy", "1.0.0", "{}");
@@ -114,6 +128,7 @@ TEST_F(PluginTest, IsDescribed) {
   EXPECT_NE(kFull.serve_descriptor, nullptr);
   EXPECT_NE(kFull.query, nullptr);
   EXPECT_EQ(kLeast.check_config, nullptr);
+  EXPECT_EQ(kLeast.serve, nullptr);
   EXPECT_EQ(kLeast.serve_descriptor, nullptr);
   EXPECT_EQ(kLeast.query, nullptr);
 }
@@ -221,6 +236,17 @@ TEST_F(PluginTest, LeavesADescriptorWhenItThrows) {
     EXPECT_EQ(kFull.serve_descriptor(instance, 0, &given), status);
     kFull.destroy(instance);
   }
+  EXPECT_THAT(host.lines(), ElementsAre("tripped in serve_descriptor"));
+}
+
+TEST_F(PluginTest, ReportsWhatItsFunctionsReturn) {
+  auto* instance = init(kSick, "");
+  const sy_descriptor given{};
+  EXPECT_EQ(kSick.health(instance, &error), SY_BUSY);
+  EXPECT_EQ(kSick.serve_descriptor(instance, 0, &given), SY_LIMIT);
+  EXPECT_EQ(kSick.serve(instance, 0, nullptr), SY_UNSUPPORTED);
+  EXPECT_THAT(host.lines(), ElementsAre());
+  kSick.destroy(instance);
 }
 
 TEST_F(PluginTest, DrainsAndAborts) {
@@ -237,7 +263,7 @@ TEST_F(PluginTest, DrainsAndAborts) {
     kFull.abort_all(instance);
     kFull.destroy(instance);
   }
-  EXPECT_THAT(host.lines(), ElementsAre("tripped in abort_all"));
+  EXPECT_THAT(host.lines(), ElementsAre("tripped in drain", "tripped in abort_all"));
 }
 
 TEST_F(PluginTest, GivesItsTables) {
@@ -256,7 +282,6 @@ TEST_F(PluginTest, DoesNothingWhereAClassSaysNothing) {
   EXPECT_EQ(kLeast.start(instance, &error), SY_OK);
   EXPECT_EQ(kLeast.activate(instance, &error), SY_OK);
   EXPECT_EQ(kLeast.health(instance, &error), SY_OK);
-  EXPECT_EQ(kLeast.serve(instance, 0, nullptr), SY_UNSUPPORTED);
   int done = 0;
   EXPECT_EQ(
       kLeast.drain(

@@ -76,6 +76,7 @@ struct Joined {
   }
 
   void restored(bool keep) {
+    if (keep && beside.empty()) throw Failure{SY_INVALID, "nothing to keep"};
     if (keep) state = beside;
   }
 
@@ -125,6 +126,12 @@ TEST_F(SdkRaftMachine, AppliesAndSaysWhyNot) {
   const sy_raft_entry empty{7, 1, {}, {}};
   EXPECT_EQ(registered.apply(registered.context, &empty, 1, &taker, &error), SY_INVALID);
   EXPECT_STREQ(static_cast<const char*>(error.text), "nothing to join");
+}
+
+TEST_F(SdkRaftMachine, LogsWhatItCannotReport) {
+  const RaftMachine<Joined> machine{Host{host.get()}, joined};
+  registered.restored(registered.context, 1);
+  EXPECT_THAT(host.lines(), testing::ElementsAre("nothing to keep"));
 }
 
 TEST_F(SdkRaftMachine, StreamsItsSnapshotsAndGivesUpWhenTold) {

@@ -16,10 +16,12 @@ namespace switchyard {
 template <class Body>
 [[nodiscard]] sy_status at_boundary(sy_error* error, Body&& body) noexcept {
   try {
-    if constexpr (std::is_void_v<std::invoke_result_t<Body>>) {
+    using Result = std::invoke_result_t<Body>;
+    if constexpr (std::is_void_v<Result>) {
       std::forward<Body>(body)();
       return SY_OK;
     } else {
+      static_assert(!std::is_same_v<Result, bool>, "false would be SY_OK: throw a Failure instead");
       return std::forward<Body>(body)();
     }
   } catch (const Failure& failure) {

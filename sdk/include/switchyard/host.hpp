@@ -71,13 +71,13 @@ private:
   const sy_host* host_;
 };
 
-/// at_boundary for functions that have nobody to report to: what escapes `body` is logged.
+/// at_boundary for functions that have nobody to tell a sentence: what escapes `body` is logged.
 template <class Body>
-void logged_at_boundary(const Host& host, Body&& body) noexcept {
+sy_status logged_at_boundary(const Host& host, Body&& body) noexcept {
   auto error = make_error();
-  if (at_boundary(&error, std::forward<Body>(body)) != SY_OK) {
-    host.log(SY_LOG_ERROR, static_cast<const char*>(error.text));
-  }
+  const auto status = at_boundary(&error, std::forward<Body>(body));
+  if (error.code != SY_OK) host.log(SY_LOG_ERROR, static_cast<const char*>(error.text));
+  return status;
 }
 
 } // namespace switchyard

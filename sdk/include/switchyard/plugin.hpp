@@ -77,7 +77,9 @@ struct State {
 ///     const void* query(std::string_view interface_id);
 ///     void quiesce(const StateSink&);  void take_over(const State&);  // when it is exclusive
 ///
-/// with the threads and meanings of sy_plugin. They report by throwing Failure.
+/// with the threads and meanings of sy_plugin. They report by throwing Failure; a sy_status that
+/// one returns in place of nothing counts as well. When serve_descriptor fails, the descriptor is
+/// still the host's, which closes it: take it last.
 template <class T>
 class Plugin {
 public:
@@ -93,7 +95,7 @@ public:
     static_assert(
         std::constructible_from<T, Host, std::string_view>, "T(Host, std::string_view config)");
     static_assert(
-        !(kTakes || kMayRefuse) || (requires(T & self, DrainDone done) {
+        !kServes || (requires(T & self, DrainDone done) {
           self.drain(std::chrono::nanoseconds{}, done);
           self.abort_all();
         }),
@@ -112,10 +114,9 @@ public:
     plugin.init = &Plugin::init;
     plugin.start = &Plugin::start;
     plugin.activate = &Plugin::activate;
-    plugin.serve = &Plugin::serve;
-    if constexpr (requires(T & self) { self.serve_descriptor(0u, sy_descriptor{}); }) {
-      plugin.serve_descriptor = &Plugin::serve_descriptor;
-    }
+    // Else a host refuses a manifest with protocols: a serve that is misspelt shows at once.
+    if constexpr (kServes) plugin.serve = &Plugin::serve;
+    if constexpr (kTakesDescriptors) plugin.serve_descriptor = &Plugin::serve_descriptor;
     plugin.health = &Plugin::health;
     plugin.drain = &Plugin::drain;
     plugin.abort_all = &Plugin::abort_all;
@@ -139,6 +140,11 @@ private:
     { self.serve(0u, connection) } -> std::same_as<sy_status>;
   };
 
+  static constexpr bool kTakesDescriptors = requires(T & self) {
+    self.serve_descriptor(0u, sy_descriptor{});
+  };
+  static constexpr bool kServes = kTakes || kMayRefuse || kTakesDescriptors;
+
   /// What is behind sy_instance.
   struct Held {
     Host host;
@@ -150,7 +156,7 @@ private:
   static Held& held(void* instance) noexcept { return *static_cast<Held*>(instance); }
 
   static sy_status check_config(sy_string config, sy_error* error) noexcept {
-    return at_boundary(error, [&] { T::check_config(view(config)); });
+    return at_boundary(error, [&] { return T::check_config(view(config)); });
   }
 
   static sy_status
@@ -163,7 +169,7 @@ private:
 
   static sy_status start(sy_instance* instance, sy_error* error) noexcept {
     if constexpr (requires(T & self) { self.start(); }) {
-      return at_boundary(error, [&] { of(instance).start(); });
+      return at_boundary(error, [&] { return of(instance).start(); });
     } else {
       return SY_OK;
     }
@@ -171,7 +177,7 @@ private:
 
   static sy_status activate(sy_instance* instance, sy_error* error) noexcept {
     if constexpr (requires(T & self) { self.activate(); }) {
-      return at_boundary(error, [&] { of(instance).activate(); });
+      return at_boundary(error, [&] { return of(instance).activate(); });
     } else {
       return SY_OK;
     }
@@ -199,12 +205,13 @@ private:
 
   static sy_status serve_descriptor(
       sy_instance* instance, std::uint32_t protocol, const sy_descriptor* descriptor) noexcept {
-    return at_boundary([&] { of(instance).serve_descriptor(protocol, *descriptor); });
+    return logged_at_boundary(
+        host_of(instance), [&] { return of(instance).serve_descriptor(protocol, *descriptor); });
   }
 
   static sy_status health(sy_instance* instance, sy_error* error) noexcept {
     if constexpr (requires(T & self) { self.health(); }) {
-      return at_boundary(error, [&] { of(instance).health(); });
+      return at_boundary(error, [&] { return of(instance).health(); });
     } else {
       return SY_OK;
     }
@@ -215,8 +222,8 @@ private:
     if constexpr (requires(T & self, DrainDone told) {
                     self.drain(std::chrono::nanoseconds{}, told);
                   }) {
-      return at_boundary([&] {
-        of(instance).drain(
+      return logged_at_boundary(host_of(instance), [&] {
+        return of(instance).drain(
             std::chrono::nanoseconds{static_cast<std::int64_t>(deadline)},
             DrainDone{done, context});
       });
@@ -234,7 +241,7 @@ private:
 
   static sy_status stop(sy_instance* instance, sy_error* error) noexcept {
     if constexpr (requires(T & self) { self.stop(); }) {
-      return at_boundary(error, [&] { of(instance).stop(); });
+      return at_boundary(error, [&] { return of(instance).stop(); });
     } else {
       return SY_OK;
     }
@@ -251,13 +258,13 @@ private:
 
   static sy_status
   quiesce(sy_instance* instance, const sy_state_sink* sink, sy_error* error) noexcept {
-    return at_boundary(error, [&] { of(instance).quiesce(StateSink{sink}); });
+    return at_boundary(error, [&] { return of(instance).quiesce(StateSink{sink}); });
   }
 
   static sy_status
   take_over(sy_instance* instance, const sy_state* state, sy_error* error) noexcept {
     return at_boundary(error, [&] {
-      of(instance).take_over(
+      return of(instance).take_over(
           State{state->version, view(state->data), {state->descriptors, state->descriptor_count}});
     });
   }

@@ -121,20 +121,21 @@ private:
 };
 
 /// Tells `observer.changed(std::uint64_t index, bool leads)` of changes as sy_catalog_observer
-/// says, until it is destroyed. Made and destroyed on control.
+/// says, until it is destroyed; what that throws is logged. Made and destroyed on control.
 template <class T>
 class CatalogObserver {
 public:
   /// `key` is any text that nobody else takes, such as the plugin's name; `tables` are names, with
   /// a space between two. Both texts and `observer` outlive this. Throws Failure.
   CatalogObserver(const Host& host, std::string_view key, std::string_view tables, T& observer)
-      : journal_{&host.require<sy_journal>()} {
+      : host_{host}, observer_{observer}, journal_{&host.require<sy_journal>()} {
     sy_catalog_observer entry{};
     entry.struct_size = sizeof entry;
-    entry.context = &observer;
+    entry.context = this;
     entry.tables = to_c(tables);
     entry.changed = [](void* context, std::uint64_t index, std::uint32_t leads) noexcept {
-      static_cast<void>(at_boundary([&] { static_cast<T*>(context)->changed(index, leads != 0); }));
+      auto& self = *static_cast<CatalogObserver*>(context);
+      logged_at_boundary(self.host_, [&] { self.observer_.changed(index, leads != 0); });
     };
     auto error = make_error();
     throw_unless_ok(
@@ -150,6 +151,8 @@ public:
   ~CatalogObserver() { journal_->remove(registration_); }
 
 private:
+  const Host host_;
+  T& observer_;
   const sy_journal* journal_;
   sy_registration* registration_ = nullptr;
 };

@@ -93,7 +93,13 @@ private:
   public:
     explicit Receive(GrpcCall& call) noexcept : call_{call} {}
 
-    [[nodiscard]] bool await_ready() const noexcept { return false; }
+    /// After a cancellation none is published: the await_suspend before may still be about to take
+    /// its own back.
+    [[nodiscard]] bool await_ready() noexcept {
+      if (!call_.cancelled_) return false;
+      received_.fill(SY_CANCELLED, {});
+      return true;
+    }
 
     /// Not inlined, as in GrpcSend.
     [[gnu::noinline]] bool await_suspend(std::coroutine_handle<> waiting) noexcept {

@@ -113,7 +113,7 @@ private:
 ///
 /// and, if it wants to be told, void leadership(const sy_raft_leadership&) and void placed(bool).
 /// apply, capture, restore and what writes report by throwing Failure; applied must not throw, and
-/// what the others throw is lost. Made and destroyed on control.
+/// what the others throw is logged. Made and destroyed on control.
 template <class T>
 class RaftMachine {
 public:
@@ -125,11 +125,11 @@ public:
 
   /// `machine` outlives this. Throws Failure when another one is registered.
   RaftMachine(const Host& host, T& machine, std::uint32_t flags = 0)
-      : journal_{&host.require<sy_journal>()} {
+      : host_{host}, machine_{machine}, journal_{&host.require<sy_journal>()} {
     sy_raft_machine entry{};
     entry.struct_size = sizeof entry;
     entry.flags = flags;
-    entry.context = &machine;
+    entry.context = this;
     entry.applied = &RaftMachine::applied;
     entry.apply = &RaftMachine::apply;
     entry.capture = &RaftMachine::capture;
@@ -164,7 +164,11 @@ public:
 private:
   using Writer = std::function<void(Sink)>;
 
-  static T& self(void* context) noexcept { return *static_cast<T*>(context); }
+  static T& self(void* context) noexcept { return static_cast<RaftMachine*>(context)->machine_; }
+
+  static const Host& host_of(void* context) noexcept {
+    return static_cast<RaftMachine*>(context)->host_;
+  }
 
   static std::uint64_t applied(void* context) noexcept { return self(context).applied(); }
 
@@ -209,17 +213,19 @@ private:
   }
 
   static void restored(void* context, std::uint32_t keep) noexcept {
-    static_cast<void>(at_boundary([&] { self(context).restored(keep != 0); }));
+    logged_at_boundary(host_of(context), [&] { self(context).restored(keep != 0); });
   }
 
   static void leadership(void* context, const sy_raft_leadership* leadership) noexcept {
-    static_cast<void>(at_boundary([&] { self(context).leadership(*leadership); }));
+    logged_at_boundary(host_of(context), [&] { self(context).leadership(*leadership); });
   }
 
   static void placed(void* context, std::uint32_t placed) noexcept {
-    static_cast<void>(at_boundary([&] { self(context).placed(placed != 0); }));
+    logged_at_boundary(host_of(context), [&] { self(context).placed(placed != 0); });
   }
 
+  const Host host_;
+  T& machine_;
   const sy_journal* journal_;
   sy_registration* registration_ = nullptr;
 };
