@@ -2,7 +2,8 @@
 #
 # Makes <service.descriptors.h> for the sources of a target: service_descriptors, the bytes of a serialized
 # FileDescriptorSet with that file and all it imports, for sy_grpc_service.descriptor_set. NAME is used in place of the
-# file's name. Needs protoc.
+# file's name. Imports are looked for in IMPORTS, relative to the current source directory, and then beside the file, which
+# is named by its path in the first of them that holds it. Needs protoc.
 
 cmake_policy(PUSH)
 cmake_policy(VERSION 3.25)
@@ -41,10 +42,11 @@ function(switchyard_descriptor_set target proto)
   string(MAKE_C_IDENTIFIER ${name}_descriptors symbol)
   set(made ${CMAKE_CURRENT_BINARY_DIR}/${target}_descriptors)
   file(MAKE_DIRECTORY ${made})
-  set(imports -I${directory})
-  if(arg_IMPORTS)
-    list(TRANSFORM arg_IMPORTS PREPEND -I OUTPUT_VARIABLE imports)
-  endif()
+  set(imports "")
+  foreach(import IN LISTS arg_IMPORTS ITEMS ${directory})
+    cmake_path(ABSOLUTE_PATH import BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE)
+    list(APPEND imports -I${import})
+  endforeach()
 
   add_custom_command(
     OUTPUT ${made}/${name}.pb ${made}/${name}.descriptors.h

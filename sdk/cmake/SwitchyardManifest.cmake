@@ -23,7 +23,7 @@ function(switchyard_manifest_header manifest header)
   set(line "^[^${first_control}-${last_control}]*$")
   _switchyard_check_members("${json}" ""
     id STRING! "^[a-z][a-z0-9_-]*(\\.[a-z0-9_-]+)*$" "lower-case words joined by dots, such as com.example.echo"
-    version STRING! "^[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.-]+)?$" "MAJOR.MINOR.PATCH, such as 1.0.0"
+    version STRING! "^[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z_-]+(\\.[0-9A-Za-z_-]+)*)?$" "MAJOR.MINOR.PATCH, such as 1.0.0"
     abi STRING "^${abi_pattern}$" "${SWITCHYARD_ABI}, the ABI of this SDK, or left out"
     description STRING ${line} "one line of text"
     license STRING ${line} "one line of text"
@@ -94,12 +94,33 @@ function(switchyard_manifest_header manifest header)
       optional BOOLEAN "" "true or false"
       on_swap STRING "^(rebind|restart|drain_first|pin)$" "\"rebind\", \"restart\", \"drain_first\" or \"pin\"")
   endforeach()
+  foreach(key provides requires)
+    set(ids "")
+    _switchyard_elements("${json}" ${key})
+    foreach(at IN LISTS elements)
+      string(JSON named GET "${json}" ${key} ${at} interface)
+      if(named IN_LIST ids)
+        message(FATAL_ERROR "${manifest}: ${key}[${at}].interface: ${named} is there twice")
+      endif()
+      list(APPEND ids ${named})
+    endforeach()
+  endforeach()
   string(JSON state ERROR_VARIABLE none GET "${json}" state)
   if(NOT none)
     _switchyard_check_members("${state}" "state."
       version NUMBER! "^[0-9]+$" "a whole number"
       reads ARRAY "" "a list of whole numbers"
       writes ARRAY "" "a list of whole numbers")
+    foreach(key reads writes)
+      _switchyard_elements("${state}" ${key})
+      foreach(at IN LISTS elements)
+        string(JSON kind TYPE "${state}" ${key} ${at})
+        string(JSON format GET "${state}" ${key} ${at})
+        if(NOT kind STREQUAL "NUMBER" OR NOT format MATCHES "^[0-9]+$")
+          message(FATAL_ERROR "${manifest}: state.${key}: must be a list of whole numbers")
+        endif()
+      endforeach()
+    endforeach()
     string(JSON exclusive ERROR_VARIABLE none GET "${json}" exclusive)
     if(NOT exclusive STREQUAL "ON")
       message(FATAL_ERROR "${manifest}: state: only a plugin with exclusive = true hands one over")
@@ -136,7 +157,6 @@ function(_switchyard_check_members json where)
     string(REGEX REPLACE "\\.$" "" where "${where}")
     message(FATAL_ERROR "${manifest}: ${where}: must be an object")
   endif()
-  set(rules "${ARGN}")
   set(known "")
   math(EXPR last "${ARGC} - 1")
   foreach(at RANGE 2 ${last} 4)

@@ -65,6 +65,11 @@ REFUSED = [
      'requires[0].on_swap: must be "rebind", "restart", "drain_first" or "pin"'),
     ("state without a version", least(exclusive=True, state={"reads": [1]}), "state.version is missing: a whole number"),
     ("state of a plugin that is not exclusive", least(state={"version": 1}), "state: only a plugin with exclusive = true hands one over"),
+    ("a format as a string", least(exclusive=True, state={"version": 1, "reads": ["1"]}), "state.reads: must be a list of whole numbers"),
+    ("a format below 0", least(exclusive=True, state={"version": 1, "writes": [1, -1]}), "state.writes: must be a list of whole numbers"),
+    ("provided twice", least(provides=[{"interface": "a.b/1"}] * 2), "provides[1].interface: a.b/1 is there twice"),
+    ("required twice", least(requires=[{"interface": "a.b/1"}] * 2), "requires[1].interface: a.b/1 is there twice"),
+    ("empty word of a pre-release", least(version="1.0.0-a..b"), "version: must be MAJOR.MINOR.PATCH"),
     ("min_minor below 0", least(requires=[{"interface": "a.b/1", "min_minor": -1}]), "requires[0].min_minor: must be a whole number"),
     ("too long", least(protocols=[{"name": f"p{i}", "alpn": "a" * 250} for i in range(250)]), "68960 bytes; a manifest has at most 65535"),
 ]

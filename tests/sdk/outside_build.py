@@ -92,6 +92,20 @@ def build_by_hand(prefix, folder, compiler, generated):
     return plugin
 
 
+def build_with_imports(prefix, folder, compiler):
+    """The greeter once more, its schema importing one beside it and one of another folder."""
+    source = folder / "greeter"
+    (source / "others").mkdir()
+    for file, message in (("near.proto", "Near"), ("others/far.proto", "Far")):
+        (source / file).write_text(f'syntax = "proto3";\nmessage {message} {{}}\n')
+    with (source / "greeter.proto").open("a") as schema:
+        schema.write('import "near.proto";\nimport "far.proto";\nmessage Both { Near near = 1; Far far = 2; }\n')
+    lists = source / "CMakeLists.txt"
+    lists.write_text(lists.read_text().replace("greeter.proto)", "greeter.proto IMPORTS others)"))
+    plugin = build_with_cmake(prefix, folder, compiler, "greeter").read_bytes()
+    require("what it imports is in it", b"\x03Far" in plugin and b"\x04Near" in plugin)
+
+
 def main(build, compilers):
     with tempfile.TemporaryDirectory(prefix="switchyard-outside-") as name:
         folder = pathlib.Path(name)
@@ -100,6 +114,8 @@ def main(build, compilers):
             for name in EXAMPLES.values():
                 print(f"-- {name}, {compiler}, CMake")
                 check(build_with_cmake(prefix, folder, compiler, name), folder, name, TAGS[name])
+        print("-- greeter with imports")
+        build_with_imports(prefix, folder, compilers[0])
         print("-- echo, pkg-config")
         generated = folder / f"build-echo-{pathlib.Path(compilers[0]).name}" / "echo_manifest"
         check(build_by_hand(prefix, folder, compilers[0], generated), folder, "echo", TAGS["echo"])
