@@ -101,11 +101,11 @@ class Templates(unittest.TestCase):
         return folder / CARGO["plugin"]
 
     def test_a_panic_ends_its_connection_alone(self):
-        plugin = self.rust_that_greets_after('assert!(!line.starts_with(b"eve"));')
+        plugin = self.rust_that_greets_after('assert!(!line.starts_with(b"eve"), "not {}", "her");')
         with serving(plugin) as running, wire.dial(running.address) as other, wire.dial(running.address) as fatal:
             wire.send(fatal, b"eve\n")
             self.assertEqual(wire.read_to_end(fatal), b"")
-            running.wait_for_line("a panic ended a connection")
+            running.wait_for_line("a panic ended a connection: not her")
             self.assertEqual(ask(other, b"ann"), b"hello, ann\n")
 
     def test_what_rusts_runtime_retains_is_no_failure(self):

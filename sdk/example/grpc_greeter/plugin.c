@@ -55,13 +55,6 @@ static sy_status nothing(sy_instance* instance, sy_error* error) {
   return SY_OK;
 }
 
-static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* connection) {
-  (void)instance;
-  (void)protocol;
-  (void)connection;
-  return SY_UNSUPPORTED;
-}
-
 static sy_status
 drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* context) {
   (void)instance;
@@ -91,7 +84,6 @@ SY_EXPORT const sy_plugin switchyard_plugin_v0 = {
     .init = &init,
     .start = &nothing,
     .activate = &nothing,
-    .serve = &serve,
     .health = &nothing,
     .drain = &drain,
     .abort_all = &abort_all,

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #define READ_SIZE 65536
+#define PATIENCE UINT64_C(300000000000) /* ns for a whole line, and for reading an answer */
 
 struct kv_session {
   kv_service* service;
@@ -17,9 +18,11 @@ struct kv_session {
   char* input;
   size_t size;
   size_t room;
-  char* answer; /* being written, or on its way to the loop */
-  int working;  /* a line waits for its answer */
-  int ending;   /* at the next line */
+  size_t searched; /* of the input: it has no end of a line */
+  sy_timer* timer; /* ends the patience */
+  char* answer;    /* being written, or on its way to the loop */
+  int working;     /* a line waits for its answer */
+  int ending;      /* at the next line */
 };
 
 /* Frees it once nobody needs it any more. */
@@ -44,10 +47,36 @@ static void leave(kv_session* session) {
   if (done != NULL) done(done_context);
 }
 
+static void stop_timer(kv_session* session) {
+  const kv_service* const service = session->service;
+  if (session->timer != NULL) service->loops->stop_timer(service->host, session->timer);
+  session->timer = NULL;
+}
+
 static void end(kv_session* session, sy_close_reason reason) {
+  stop_timer(session);
   if (session->connection != NULL) session->connection->api->close(session->connection, reason);
   session->connection = NULL;
   if (!session->working) leave(session);
+}
+
+static void patience_ends(void* context) {
+  kv_session* const session = context;
+  session->timer = NULL; /* a timer that has fired is gone */
+  end(session, SY_CLOSE_TIMED_OUT);
+}
+
+/* Begins the patience anew. 0: it could not, and the session has ended. */
+static int be_patient(kv_session* session) {
+  const kv_service* const service = session->service;
+  stop_timer(session);
+  const uint64_t due = service->loops->now(service->host) + PATIENCE;
+  if (service->loops->start_timer(service->host, due, &patience_ends, session, &session->timer) ==
+      SY_OK) {
+    return 1;
+  }
+  end(session, SY_CLOSE_DRAINED);
+  return 0;
 }
 
 static void take_line(kv_session* session);
@@ -59,7 +88,7 @@ static void on_written(void* context, sy_status status, size_t transferred) {
   session->answer = NULL;
   if (status != SY_OK) {
     end(session, SY_CLOSE_PEER_GONE);
-  } else {
+  } else if (be_patient(session)) {
     take_line(session);
   }
 }
@@ -72,6 +101,7 @@ static void answered(void* context) {
     leave(session);
     return;
   }
+  if (!be_patient(session)) return;
   const sy_bytes bytes = {session->answer, strlen(session->answer)};
   if (session->connection->api->write(session->connection, &bytes, 1, &on_written, session) !=
       SY_OK) {
@@ -109,10 +139,14 @@ static void on_readable(void* context, sy_status status, size_t transferred) {
 static void take_line(kv_session* session) {
   sy_connection* const connection = session->connection;
   for (;;) {
-    char* const line_end = session->size == 0 ? NULL : memchr(session->input, '\n', session->size);
+    const size_t fresh = session->size - session->searched;
+    char* const line_end =
+        fresh == 0 ? NULL : memchr(session->input + session->searched, '\n', fresh);
+    session->searched = line_end == NULL ? session->size : 0;
     if (line_end != NULL) {
       *line_end = '\0';
       if (line_end != session->input && line_end[-1] == '\r') line_end[-1] = '\0';
+      stop_timer(session); /* raft has limits of its own */
       session->working = 1;
       kv_command_run(session->service, session, session->input);
       session->size -= (size_t)(line_end + 1 - session->input);
@@ -169,7 +203,7 @@ sy_status kv_session_serve(kv_service* service, sy_connection* connection) {
   }
   pthread_mutex_unlock(&service->mutex);
   if (refused) return free(session), SY_CANCELLED;
-  take_line(session);
+  if (be_patient(session)) take_line(session);
   return SY_OK;
 }
 

@@ -23,11 +23,11 @@ Guest::Guest(Guests& all, Room& room, const Loops& loops, Connection connection)
       loops_{loops},
       connection_{std::move(connection)},
       patience_{
-          loops, [](void* self) { static_cast<Guest*>(self)->end(SY_CLOSE_TIMED_OUT); }, this} {}
+          loops, [](void* self) { static_cast<Guest*>(self)->end(SY_CLOSE_TIMED_OUT); }, this},
+      talk_{talk()} {}
 
 void Guest::begin(std::list<Guest>::iterator at) {
   at_ = at;
-  talk_ = talk();
   talk_.start(&Guest::ended, this);
 }
 
@@ -46,8 +46,9 @@ Task<> Guest::talk() {
       end(SY_CLOSE_PROTOCOL_ERROR);
     } else if (room_.closing && said_.empty()) {
       end(SY_CLOSE_DRAINED);
+    } else if (patience_.start(loops_.now() + kPatience)) { // the host has no timer for it
+      end(SY_CLOSE_DRAINED);
     } else {
-      if (patience_.start(loops_.now() + kPatience)) break;
       const auto read = co_await connection_.read_some(buffer);
       if (read.error && !ending_) reason_ = SY_CLOSE_PEER_GONE;
       if (read.error || read.bytes == 0) break;

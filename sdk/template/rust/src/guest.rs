@@ -5,6 +5,7 @@
 
 use crate::abi::{self, Bytes, CloseReason, Connection, Host, Loops, Status, Text, Timer};
 use crate::greeting::{first_line, greeting, LINE_MAX};
+use std::any::Any;
 use std::cell::UnsafeCell;
 use std::os::raw::c_void;
 use std::panic::{catch_unwind, AssertUnwindSafe};
@@ -140,6 +141,12 @@ impl Guests {
         }
     }
 
+    /// Logs that a panic has ended `what`.
+    pub fn complain(&self, what: &str, panic: Box<dyn Any + Send>) -> Status {
+        log(self.host, abi::LOG_ERROR, &format!("a panic ended {what}: {}", message(&*panic)));
+        abi::INTERNAL
+    }
+
     /// One guest or visit less. The last guest of a drain tells the host.
     fn count_down(&self, less: impl FnOnce(&mut Counts)) {
         let mut counts = self.counts();
@@ -222,8 +229,8 @@ unsafe fn step(guest: *mut Guest, what: impl FnOnce(&mut Guest) -> Left) {
     match catch_unwind(AssertUnwindSafe(|| what(&mut *guest))) {
         Ok(Ok(())) => {}
         Ok(Err(reason)) => leave(guest, reason),
-        Err(_) => {
-            log((*guest).all().host, abi::LOG_ERROR, "a panic ended a connection");
+        Err(panic) => {
+            (*guest).all().complain("a connection", panic);
             leave(guest, abi::CLOSE_INTERNAL)
         }
     }
@@ -293,6 +300,14 @@ unsafe fn send_away(room: *const Room, who: fn(&Guest) -> bool) {
         }
     }
     (*(*room).all).count_down(|counts| counts.visits -= 1);
+}
+
+/// What a panic has said.
+pub fn message(panic: &(dyn Any + Send)) -> &str {
+    match panic.downcast_ref::<String>() {
+        Some(text) => text,
+        None => panic.downcast_ref::<&str>().copied().unwrap_or("no text"),
+    }
 }
 
 /// Writes one line to the host's log under the plugin's name.

@@ -51,8 +51,8 @@ unsafe fn guarded(
 ) -> Status {
     let failed = match catch_unwind(AssertUnwindSafe(body)) {
         Ok(Ok(())) => return abi::OK,
-        Ok(Err(failed)) => failed,
-        Err(_) => (abi::INTERNAL, "a panic"),
+        Ok(Err((status, text))) => (status, text.to_owned()),
+        Err(panic) => (abi::INTERNAL, format!("a panic: {}", guest::message(&*panic))),
     };
     let text = &mut (*error).text;
     let size = failed.1.len().min(text.len() - 1);
@@ -102,7 +102,8 @@ unsafe extern "C" fn serve(
     connection: *mut Connection,
 ) -> Status {
     // Whatever panics in a conversation has been caught there; here nothing has been taken yet.
-    catch_unwind(AssertUnwindSafe(|| guests(instance).enter(connection))).unwrap_or(abi::INTERNAL)
+    catch_unwind(AssertUnwindSafe(|| guests(instance).enter(connection)))
+        .unwrap_or_else(|panic| guests(instance).complain("serve", panic))
 }
 
 unsafe extern "C" fn health(_instance: *mut Instance, _error: *mut Error) -> Status {
@@ -117,12 +118,14 @@ unsafe extern "C" fn drain(
 ) -> Status {
     match catch_unwind(AssertUnwindSafe(|| guests(instance).drain(done, context))) {
         Ok(()) => abi::OK,
-        Err(_) => abi::INTERNAL,
+        Err(panic) => guests(instance).complain("drain", panic),
     }
 }
 
 unsafe extern "C" fn abort_all(instance: *mut Instance) {
-    drop(catch_unwind(AssertUnwindSafe(|| guests(instance).abort())));
+    if let Err(panic) = catch_unwind(AssertUnwindSafe(|| guests(instance).abort())) {
+        guests(instance).complain("abort_all", panic);
+    }
 }
 
 unsafe extern "C" fn stop(instance: *mut Instance, error: *mut Error) -> Status {
