@@ -1,4 +1,5 @@
 #include <host/serve/resolver.hpp>
+#include <host/services/signals_blocked.hpp>
 
 #include <boost/asio/post.hpp>
 #include <boost/assert.hpp>
@@ -80,6 +81,7 @@ bool Resolver::ask(const Name& name) {
   if (pool_->waiting.size() >= kWaitingMax) return false;
   if (pool_->waiting.size() >= pool_->idle && pool_->threads < kThreadsMax) {
     try {
+      const SignalsBlocked blocked; // it may outlive those who take them
       std::thread{[pool = pool_] {
         pthread_setname_np(pthread_self(), "resolver");
         pool->serve();

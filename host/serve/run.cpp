@@ -405,6 +405,16 @@ private:
   std::optional<PluginCommands> plugins_;
 };
 
+/// Asio gives them their default back when it lets go of them, and a second SIGTERM would make a
+/// death of an orderly end.
+void take_no_more_signals() noexcept {
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int signal : {SIGTERM, SIGINT, SIGHUP})
+    sigaddset(&signals, signal);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+}
+
 } // namespace
 
 int run(const Config& config, const Complain& complain) {
@@ -438,6 +448,7 @@ int run(const Config& config, const Complain& complain) {
     complain(problems);
   }
   const auto end = server.finish();
+  take_no_more_signals();
   if (problems.empty()) log.component("listen")->info("stopped");
   if (end == Server::End::CodeLeft) {
     std::fflush(nullptr);

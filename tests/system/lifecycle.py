@@ -10,12 +10,13 @@ import shutil
 import signal
 import ssl
 import tempfile
+import threading
 import unittest
 import unittest.mock
 
 import wire
 from certificates import Authority, client_context
-from process import settles
+from process import freeze, settles
 from server import SANITIZED, Server, command, configuration
 from wire import GO_AWAY, RPC, TLS, Closed, Refused, Yamux
 
@@ -369,7 +370,7 @@ class Counts(unittest.TestCase):
     def test_a_peer_that_has_reset_its_connection_is_named(self):
         """The server is stopped meanwhile, so that it sees the connection, its byte and the reset together."""
         with Server(limits={"connections_per_client": 1}) as server:
-            server.signal(signal.SIGSTOP)
+            freeze(server.pid)
             with contextlib.closing(wire.dial(server.address, SOURCE)) as connection:
                 peer = "%s:%d" % connection.getsockname()
                 wire.send(connection, b"\xff")
@@ -393,12 +394,21 @@ class Counts(unittest.TestCase):
 class Drain(unittest.TestCase):
     """SIGTERM: what came before it is served, then everything is closed, and the exit code is 0."""
 
+    def test_more_of_it_changes_nothing_to_the_very_end(self):
+        for _ in range(5):
+            with Server() as server:
+                limit, pause = wire.time.monotonic() + wire.LIMIT, threading.Event()
+                while server.child.poll() is None and wire.time.monotonic() < limit:
+                    server.signal(signal.SIGTERM)
+                    pause.wait(0.0001)  # or its main thread would do nothing but take them
+                self.assertEqual(server.wait(), 0)
+
     def test_the_accept_queue_is_emptied_first(self):
-        """The server is stopped while 60 connections queue up, so that it finds them together with SIGTERM."""
+        """The server is stopped while more connections queue up than its loops accept in a turn, and finds them together with SIGTERM."""
         with Server(limits={"connections_per_client": 0}) as server, contextlib.ExitStack() as held:
-            server.signal(signal.SIGSTOP)
+            freeze(server.pid)
             waiting = []
-            for number in range(60):
+            for number in range(600):
                 connection = held.enter_context(wire.dial(server.address, SOURCE))
                 wire.send(connection, bytes([RPC]) + wire.request(number))
                 waiting.append(connection)
@@ -498,7 +508,7 @@ class ControlSocket(unittest.TestCase):
             with Server(host={"control_socket": path}) as first:
                 path.parent.rename(path.parent.with_name("wiped"))
                 first.wait_for_line("the control socket has gone")
-                first.signal(signal.SIGSTOP)  # or it would take its path again
+                freeze(first.pid)  # or it would take its path again
                 self.addCleanup((second := Server(host={"control_socket": path})).stop)
                 first.signal(signal.SIGCONT)
             self.assertIn(str(second.pid), command("status", "--socket", path))
