@@ -22,7 +22,7 @@ constexpr std::size_t kLongString = 1 << 20;
 constexpr int kDeep = 30; ///< tables in tables
 
 /// What ABI.md forbids and an import shows; what to do instead.
-constexpr std::array<std::array<std::string_view, 2>, 17> kForbidden{{
+constexpr std::array<std::array<std::string_view, 2>, 18> kForbidden{{
     {"signal", "signals are the host's"},
     {"sigaction", "signals are the host's"},
     {"pthread_sigmask", "signals are the host's"},
@@ -32,6 +32,7 @@ constexpr std::array<std::array<std::string_view, 2>, 17> kForbidden{{
     {"exit", "the process is everybody's"},
     {"puts", "standard output is the host's: log through it"},
     {"printf", "standard output is the host's: log through it"},
+    {"__printf_chk", "that is printf with _FORTIFY_SOURCE, and standard output is the host's"},
     {"unsetenv", "other threads read the environment"},
     {"setenv", "other threads read the environment"},
     {"putenv", "other threads read the environment"},
