@@ -13,10 +13,14 @@ set(CMAKE_CXX_VISIBILITY_PRESET hidden)
 set(CMAKE_VISIBILITY_INLINES_HIDDEN ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 # Without -DNDEBUG: a broken invariant ends the process in what is shipped, too.
-set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -ffunction-sections")
+# Hardened as dpkg-buildflags would have it, which CPack does not ask.
+set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1 -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
+set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_C_FLAGS_RELWITHDEBINFO} -ffunction-sections")
+add_link_options($<$<CONFIG:RelWithDebInfo>:LINKER:-z,relro,-z,now>)
 # Plugins use a part of each protocol, and the rest would be resident between what they use.
 add_link_options($<$<CONFIG:RelWithDebInfo>:LINKER:--gc-sections>)
+# Relocations stay resident too: a bit for each, not 24 bytes (DT_RELR, glibc 2.36).
+add_link_options($<$<CONFIG:RelWithDebInfo>:LINKER:-z,pack-relative-relocs>)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 set(CMAKE_LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/lib/switchyard)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/sdk/cmake)

@@ -105,6 +105,11 @@ class Packages(unittest.TestCase):
     def test_1_lintian_reports_no_error(self):
         run("lintian", "--fail-on", "error", *packages)
 
+    def test_1_the_server_is_hardened(self):
+        told = run("readelf", "--dynamic", "--dyn-syms", "--wide", server.BINARY)
+        for mark in ("BIND_NOW", "PIE", "__stack_chk_fail", "printf_chk"):
+            self.assertIn(mark, told)
+
     def test_2_installing_starts_nothing(self):
         install("/packages/switchyard_*.deb")
         self.assertEqual(running_inside(), [])
