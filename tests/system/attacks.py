@@ -45,9 +45,11 @@ def setUpModule():
 
 
 class Attack(unittest.TestCase):
+    plugins = PLUGINS
+
     def setUp(self):
         limits = {"connections_per_client": 100, "handshake_timeout": "5s"}
-        self.server = self.enterContext(serve(limits=limits, plugins=PLUGINS))
+        self.server = self.enterContext(serve(limits=limits, plugins=self.plugins))
         with wire.dial(self.server.address) as connection:  # whatever is made at first use, is there
             Yamux(connection).ping()
         self.descriptors, self.memory = self.settled_descriptors(), self.server.memory()
@@ -235,8 +237,15 @@ class Streams(Attack):
         self.account()
 
 
-class Requests(Attack):
-    """net/rpc of one peer, over tag 0 and over a stream."""
+def wait_for_end(session, stream):
+    while (got := session.read()).stream != stream or not got.flags & (wire.FIN | RST):
+        pass
+
+
+class Lies(Attack):
+    """Requests that cannot end well are closed for what they say: no time limit would do it here."""
+
+    plugins = {"netrpc": PLUGINS["netrpc"] | {"config": PLUGINS["netrpc"]["config"] | {"request_timeout": "10m"}}}
 
     def test_lengths_of_four_gigabytes(self):
         """5 bytes behind each; closed at once, whatever it is the length of."""
@@ -258,14 +267,31 @@ class Requests(Attack):
             with self.subTest(length=name):
                 connection = self.dial(first=bytes([RPC]) + head + b"\xa0" * 5)
                 session = Yamux(self.dial())
-                session.open(head + b"\xa0" * 5)
+                stream = session.open(head + b"\xa0" * 5)
                 self.assert_holds_little()
                 if not consul.BINARY:
                     wire.read_to_end(connection)
+                    wait_for_end(session, stream)
                     session.echo(1)
                 connection.close()
                 session.connection.close()
         self.account()
+
+    def test_nesting_without_end(self):
+        deep = wire.request(body=b"\x91" * 100_000)
+        connection = self.dial(first=bytes([RPC]) + deep)
+        if not consul.BINARY:
+            wire.read_to_end(connection)
+        session = Yamux(self.dial())
+        stream = session.open(deep)
+        if not consul.BINARY:
+            wait_for_end(session, stream)
+        session.echo(1)
+        self.account()
+
+
+class Requests(Attack):
+    """net/rpc of one peer, over tag 0 and over a stream."""
 
     def assert_given_up(self, connection, limit):
         """The server ends the connection by itself. Nothing is read meanwhile: its end is an event of poll."""
@@ -281,8 +307,7 @@ class Requests(Attack):
                 wire.seconds_until_closed(connection)
         session = Yamux(self.dial())
         kept, half = session.ping(), session.open(wire.request()[:17])
-        while (got := session.read()).stream != half or not got.flags & (wire.FIN | RST):
-            pass
+        wait_for_end(session, half)
         session.ping(kept)
         self.account()
 
@@ -304,16 +329,6 @@ class Requests(Attack):
         connection = self.dial(first=bytes([RPC]))
         self.push(connection, wire.request() * 1000, 64 << 20)
         self.assert_given_up(connection, WRITE)
-        self.account()
-
-    def test_nesting_without_end(self):
-        deep = wire.request(body=b"\x91" * 100_000)
-        connection = self.dial(first=bytes([RPC]) + deep)
-        if not consul.BINARY:
-            wire.read_to_end(connection)
-        session = Yamux(self.dial())
-        session.open(deep)
-        session.echo(1)
         self.account()
 
     @unittest.skipIf(consul.BINARY, "Consul 1.8.7 has no such limit")

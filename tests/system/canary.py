@@ -10,7 +10,7 @@ import unittest
 import wire
 from process import Process, settles
 from server import BINARY, Server, command
-from swap import SWAPPED, Callers, Swap, setUpModule, tearDownModule, version  # noqa: F401
+from swap import SWAPPED, Asking, Swap, setUpModule, tearDownModule, version  # noqa: F401
 
 
 class Canary(Process):
@@ -66,7 +66,7 @@ class Canaries(Swap):
 
     def test_is_flipped_when_it_has_been_well(self):
         with serving_good() as server:
-            callers = Callers(server.address)
+            callers = Asking(server.address)
             self.addCleanup(callers.end)
             said = command("plugin", "swap", "swapped", version("swapped_answers"), "--canary", 50, "--canary-for", "1s", "--socket", server.socket)
             account = r"generation 2 took \d+ and failed 0, generation 1 took \d+ and failed 0"

@@ -10,6 +10,7 @@ import time
 import unittest
 
 import wire
+from callers import Callers
 from process import settles
 from server import SANITIZED, SOAK, Server, command
 from swap import VERSIONS
@@ -20,35 +21,28 @@ PAUSE = 0.002  # seconds between two connections of a client
 SWAPS = 100 if SOAK else 5 if SANITIZED else 10
 
 
-class Counting:
-    """Clients that connect until told to stop, and what they were told. A connection in the moment in which nobody has
-    the counter is closed without a number, and is not counted."""
+class Counting(Callers):
+    """Clients, and the numbers that they were told. A connection in the moment in which nobody has the counter is
+    closed without a number, and is not counted."""
 
     def __init__(self, address):
-        self.address, self.numbers, self.worst, self.over = address, [], 0.0, threading.Event()
-        self.threads = [threading.Thread(target=self.count) for _ in range(CLIENTS)]
-        for thread in self.threads:
-            thread.start()
+        self.address, self.numbers, self.worst, self.last = address, [], 0.0, {}
+        super().__init__(self.count, CLIENTS, PAUSE)
 
     def count(self):
-        last = time.monotonic()
-        while not self.over.wait(PAUSE):
-            with wire.dial(self.address) as connection:
-                wire.send(connection, bytes([EXCLUSIVE]))
-                try:
-                    said = wire.read_to_end(connection)
-                except OSError:  # reset: closed before it was read
-                    said = b""
-            if said:
-                self.numbers.append(int(said))
-                now = time.monotonic()
-                self.worst = max(self.worst, now - last)
-                last = now
+        last = self.last.setdefault(threading.get_ident(), time.monotonic())
+        with wire.dial(self.address) as connection:
+            wire.send(connection, bytes([EXCLUSIVE]))
+            said = wire.read_to_end(connection)
+        if said:
+            self.numbers.append(int(said))
+            now = self.last[threading.get_ident()] = time.monotonic()
+            self.worst = max(self.worst, now - last)
 
     def end(self):
-        self.over.set()
-        for thread in self.threads:
-            thread.join(wire.LIMIT)
+        """The numbers, in their order."""
+        if errors := super().end():
+            raise AssertionError(f"{len(errors)} connections failed: {errors[:3]}")
         return sorted(self.numbers)
 
 

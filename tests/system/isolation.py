@@ -6,11 +6,11 @@ import os
 import pathlib
 import signal
 import tempfile
-import threading
 import time
 import unittest
 
 import wire
+from callers import Callers, pings
 from certificates import Authority, client_context
 from process import Process, freeze, settles
 from server import BINARY, PLUGINS, SANITIZED, SOAK, Server, command, configuration
@@ -63,35 +63,6 @@ def children(pid):
     """Processes that `pid` has started."""
     for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
         yield from task.joinpath("children").read_text().split()
-
-
-class Callers(threading.Thread):
-    """Calls netrpc, or has `call` do so, each time on a connection of its own, until it is told to end."""
-
-    def __init__(self, address, call=None):
-        super().__init__()
-        self.address = address
-        self.call = call or self.ping
-        self.over = threading.Event()
-        self.calls, self.errors = 0, []
-        self.start()
-
-    def run(self):
-        while not self.over.is_set():
-            try:
-                self.call()
-                self.calls += 1
-            except Exception as error:  # whatever it is, it must not be
-                self.errors.append(repr(error))
-
-    def ping(self):
-        with wire.dial(self.address) as connection:
-            wire.ping(connection, opening=bytes([wire.RPC]))
-
-    def end(self):
-        self.over.set()
-        self.join()
-        return self.errors
 
 
 class Serving(unittest.TestCase):
@@ -182,7 +153,7 @@ class Ends(unittest.TestCase):
     def test_a_killed_process_costs_its_own_connections_only(self):
         plugins = {**ECHO, "netrpc": {"library": "netrpc.so"}}
         with Server(plugins=plugins, limits={**PATIENT, "connections_per_client": 0}) as server:
-            callers = Callers(server.address)
+            callers = Callers(pings(server.address), threads=1)
             self.addCleanup(callers.end)
             for number in range(KILLS):
                 pid = process_of(server)
@@ -282,6 +253,8 @@ class Ends(unittest.TestCase):
     def test_the_end_of_the_server_ends_it(self):
         for number in (signal.SIGTERM, signal.SIGKILL):
             server = Server(plugins=ECHO)
+            self.addCleanup(server.scratch.cleanup)
+            self.addCleanup(server.kill)
             pid = process_of(server)
             held = wire.dial(server.address)
             exchange(held, b"hello", bytes([STREAM]))
@@ -331,6 +304,7 @@ class Versions(VersionCase):
         said = self.ask("plugin", "swap", "swapped", self.directory / "swapped_answers.so", "--json")
         self.assertEqual([json.loads(line).get("phase") for line in said.splitlines()][-4:-1], ["healthy", "answered", "flipped"])
         self.settled()
+        settles(lambda: self.plugin()["connections"] == 0)  # the process closes it first, and tells the server then
         self.assertEqual((self.plugin()["connections"], self.plugin()["errors"]), (0, 0))
         self.assertEqual(json.loads(self.ask("status", "--json"))["connections"]["accepted"], 0)
         process.stop()
@@ -338,7 +312,7 @@ class Versions(VersionCase):
     def test_no_connection_fails_in_a_swap(self):
         self.write()
         process = self.start()
-        callers = Callers(self.address, lambda: self.assertEqual(self.says(), b"good\n"))
+        callers = Callers(lambda: self.assertEqual(self.says(), b"good\n"), threads=1)
         self.addCleanup(callers.end)
         files = [self.another("next.so"), self.good]
         for number in range(SWAPS):

@@ -4,6 +4,7 @@
 With CONSUL_BINARY in the environment the same is asked of a real Consul.
 """
 
+import contextlib
 import pathlib
 import select
 import tempfile
@@ -56,12 +57,16 @@ class Deadline(unittest.TestCase):
     def assert_closed_in_time(self, **openings):
         """All at once: no sooner than the limit, as nothing wrong was sent, and not much later."""
         begin = wire.time.monotonic()
-        for name, connection in {name: self.dial(first) for name, first in openings.items()}.items():
-            with self.subTest(opening=name):
-                wire.seconds_until_closed(connection)
-                took = wire.time.monotonic() - begin
-                self.assertGreater(took, TIMEOUT * 0.8)
-                self.assertLess(took, TIMEOUT * REARMED + SLACK)
+        waiting = {self.dial(first): name for name, first in openings.items()}
+        while waiting:
+            closed = select.select(waiting, [], [], wire.LIMIT)[0]
+            took = wire.time.monotonic() - begin
+            self.assertTrue(closed, f"still open: {list(waiting.values())}")
+            for connection in closed:
+                with self.subTest(opening=waiting.pop(connection)):
+                    wire.seconds_until_closed(connection)
+                    self.assertGreater(took, TIMEOUT * 0.8)
+                    self.assertLess(took, TIMEOUT * REARMED + SLACK)
 
     def test_a_silent_connection_is_closed(self):
         self.assert_closed_in_time(silent=b"")
@@ -167,6 +172,8 @@ class LimitOfAnAddress(unittest.TestCase):
         self.fill()
         for _ in range(5):
             with wire.dial(self.server.address, "127.0.0.2") as connection:
+                with contextlib.suppress(Closed):  # a silent one would be closed in any case
+                    wire.send(connection, bytes([RPC]) + wire.request())
                 wire.seconds_until_closed(connection)
 
     def test_other_addresses_are_not_concerned(self):

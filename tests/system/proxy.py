@@ -231,6 +231,7 @@ class Refuses(unittest.TestCase):
         self.addCleanup(behind.socket.close)
         self.addCleanup(taken.socket.close)
         proxy = Proxy(behind.target, "--listen", taken.target)
+        self.addCleanup(proxy.kill)
         behind.be_tried()
         self.assertEqual(proxy.wait(), 1)
         self.assertIn(f"cannot listen on {taken.target}: Address already in use", proxy.log)
@@ -245,6 +246,7 @@ class Refuses(unittest.TestCase):
             behind = Behind()
             self.addCleanup(behind.socket.close)
             proxy = Proxy(behind.target)
+            self.addCleanup(proxy.kill)
             with behind.accept() as connection:
                 wire.read_exactly(connection, 1 + len(GREETING))
                 connection.sendall(said)

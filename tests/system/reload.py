@@ -14,7 +14,7 @@ import unittest
 import wire
 from canary import Canary
 from exclusive import Counting
-from process import settles
+from process import freeze, settles
 from server import PLUGINS, SANITIZED, Server, command, configuration
 from swap import VERSIONS
 from swap_load import Load
@@ -236,7 +236,7 @@ class Follows(Reload):
         address = self.address(server, "second")
         self.write(server, limits={**self.settings["limits"], "spin": "10us"})  # the second one goes
         with contextlib.ExitStack() as held:
-            server.signal(signal.SIGSTOP)
+            freeze(server.pid)
             waiting = []
             for number in range(60):
                 connection = held.enter_context(wire.dial((server.address, address)[number % 2]))
@@ -249,7 +249,7 @@ class Follows(Reload):
                 self.assertEqual(wire.read_exactly(connection, len(wire.response(number))), wire.response(number))
 
     def test_limits(self):
-        server = self.start()
+        server = self.start(limits={"connections_per_client": 0, "handshake_timeout": "10m"})
         self.write(server, limits={"connections_per_client": 1, "handshake_timeout": "1s"}, swap={"window": "3s"})
         changes = self.reload(server)
         self.assertEqual(changes[("setting", "limits.connections_per_client")], "changed")
@@ -258,6 +258,7 @@ class Follows(Reload):
             self.assertEqual(wire.read_to_end(second), b"", "the limit")
             wire.seconds_until_closed(silent)
         self.assertTrue(settles(lambda: server.status()["connections"]["closed"]["opening_timeout"] == 1))
+        self.assertEqual(server.status()["connections"]["closed"]["client_limit"], 1)
 
     def test_no_call_fails_while_plugins_change(self):
         server = self.start()

@@ -7,10 +7,10 @@ import pathlib
 import socket
 import sys
 import tempfile
-import threading
 import unittest
 
 import wire
+from callers import Callers, pings
 from process import Process, settles
 from server import BINARY, SOAK, command, configuration
 from swap_load import Load
@@ -33,31 +33,6 @@ def listening(address=("127.0.0.1", 0)):
     made.bind(address)
     made.listen(4096)
     return made
-
-
-class Callers:
-    """Connect, call and leave, again and again; a call takes as long as the server's absence at most."""
-
-    def __init__(self, address):
-        self.address, self.calls, self.errors, self.over = address, 0, [], threading.Event()
-        self.threads = [threading.Thread(target=self.run) for _ in range(4)]
-        for thread in self.threads:
-            thread.start()
-
-    def run(self):
-        while not self.over.is_set():
-            try:
-                with wire.dial(self.address) as connection:
-                    wire.ping(connection, opening=bytes([wire.RPC]))
-                self.calls += 1
-            except (OSError, wire.Closed) as error:
-                self.errors.append(f"{type(error).__name__}: {error}")
-
-    def end(self):
-        self.over.set()
-        for thread in self.threads:
-            thread.join(wire.LIMIT)
-        return self.errors
 
 
 class Replaced(unittest.TestCase):
@@ -89,7 +64,7 @@ class Replaced(unittest.TestCase):
             self.write(address, other)
             server = self.start(first, second)
             server.wait_for_line(r"\bready\b")
-            load, callers = Load(address), Callers(other)
+            load, callers = Load(address), Callers(pings(other))
             self.addCleanup(load.kill)
             self.addCleanup(callers.end)
             for _ in range(REPLACED):

@@ -11,10 +11,10 @@ import re
 import shutil
 import subprocess
 import tempfile
-import threading
 import unittest
 
 import wire
+from callers import Callers
 from process import settles
 from server import PLUGINS, SANITIZED, SOAK, Server, command
 from swap_load import Load
@@ -366,7 +366,7 @@ class EverySecondVersionBad(Swap):
             plugins={"netrpc": {"library": "netrpc.so"}, "swapped": {"library": version("swapped_good")}},
         ) as server:
             self.server = server
-            load, callers = Load(server.address), Callers(server.address)
+            load, callers = Load(server.address), Asking(server.address)
             self.addCleanup(load.kill)
             self.addCleanup(callers.end)
             for _ in range(5 if SOAK else 1):
@@ -396,32 +396,20 @@ class EverySecondVersionBad(Swap):
         self.assertTrue(settles(lambda: len(self.plugin(self.server, "swapped")["generations"]) == 1))
 
 
-class Callers:
-    """Four that connect again and again for the word of the version that serves."""
+class Asking(Callers):
+    """They ask for the word of the version that serves."""
 
     def __init__(self, address):
-        self.address, self.words, self.errors, self.over = address, collections.Counter(), [], threading.Event()
-        self.threads = [threading.Thread(target=self.call) for _ in range(4)]
-        for thread in self.threads:
-            thread.start()
+        self.address, self.words = address, collections.Counter()
+        super().__init__(self.ask, pause=0.002)
 
-    def call(self):
-        while not self.over.wait(0.002):
-            try:
-                with wire.dial(self.address) as connection:
-                    wire.send(connection, bytes([SWAPPED]))
-                    word = connection.makefile("rb").readline()
-                if not word.endswith(b"\n"):
-                    raise wire.Closed(f"{word!r} and the end")
-                self.words[word.decode().strip()] += 1
-            except (OSError, wire.Closed) as error:
-                self.errors.append(f"{type(error).__name__}: {error}")
-
-    def end(self):
-        self.over.set()
-        for thread in self.threads:
-            thread.join(wire.LIMIT)
-        return self.errors
+    def ask(self):
+        with wire.dial(self.address) as connection:
+            wire.send(connection, bytes([SWAPPED]))
+            word = connection.makefile("rb").readline()
+        if not word.endswith(b"\n"):
+            raise wire.Closed(f"{word!r} and the end")
+        self.words[word.decode().strip()] += 1
 
 
 if __name__ == "__main__":

@@ -129,8 +129,8 @@ class Interfaces(unittest.TestCase):
                 if name == "grpc" and len(streams) < 3:  # each on a generation of its own
                     streams.append(LongStream(server.addresses["grpc"]))
                 with wire.dial(server.address) as connection:
-                    wire.send(connection, bytes([wire.RPC]) + wire.request(1, "Answer.Later"))
-                    self.assertTrue(settles(lambda: self.plugin(server, "netrpc")["connections"] >= 1))
+                    both = wire.request(0, "Answer.Now") + wire.request(1, "Answer.Later")
+                    wire.call(connection, both, wire.response(0, "Answer.Now"), bytes([wire.RPC]))
                     before = self.plugin(server, name)
                     if len(before["generations"]) == 3 and not refusals:  # later on the streams end by themselves
                         said = command("plugin", "swap", name, self.directory / file, "--socket", server.socket, expected=1).strip()

@@ -195,7 +195,7 @@ TEST(ControlServer, ServesABoundedNumberAtOnce) {
   const TempDir dir;
   const auto path = dir.file("control.sock");
   ControlLimits limits;
-  limits.timeout = 50ms;
+  limits.timeout = 1s; // of the third as well, which is to be answered
   limits.clients = 2;
   const Running server{path, limits};
   ASSERT_EQ(server.refusal(), "");

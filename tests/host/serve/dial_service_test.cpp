@@ -226,9 +226,12 @@ TEST_F(Dial, SaysWhenANameHasNoAddress) {
   EXPECT_EQ(text, "no address for nowhere.test:80: no such name");
 }
 
+// Ns after which a dial has come to where it stays, also on a processor that has stood still.
+constexpr std::uint64_t kInItsPhase = 1'000'000'000;
+
 TEST_F(Dial, KeepsItsLimitDuringALookup) {
   const SilentNames silent{look_up};
-  timeout = 50'000'000;
+  timeout = kInItsPhase;
   EXPECT_EQ(dial(SY_DIAL_CLEAR, "slow.test:80"), SY_TIMED_OUT);
   EXPECT_EQ(text, "no address for slow.test in time");
 }
@@ -323,7 +326,7 @@ TEST_F(Dial, TakesNoDomainForAServerName) {
 
 TEST_F(Dial, GivesUpOnAPeerThatDoesNotAnswerTls) {
   const Peer peer;
-  timeout = 50'000'000;
+  timeout = kInItsPhase;
   EXPECT_EQ(dial(SY_DIAL_TLS, peer.address), SY_TIMED_OUT);
   EXPECT_EQ(text, "no TLS handshake with " + peer.address + " in time");
 }
