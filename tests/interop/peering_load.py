@@ -20,13 +20,13 @@ MIB = 1 << 20
 
 
 class Load(Peered):
-    def fill(self, cluster):
+    def fill(self, cluster, **more):
         """Registers all instances, each on a node of its own."""
         def register(first):
             with contextlib.closing(Speaker(place(cluster.members[0].at))) as speaker:
                 for number in range(first, INSTANCES, CALLERS):
                     check = {"Node": f"n{number}", "CheckID": "c", "Name": "answers", "Status": "passing", "ServiceID": f"web{number}"}
-                    service = {"ID": f"web{number}", "Service": "web", "Port": 80}
+                    service = {"ID": f"web{number}", "Service": "web", "Port": 80, **more}
                     body = CHANGE | {"Node": f"n{number}", "Address": "10.0.0.1", "Service": service, "Check": check}
                     error, _ = speaker.call("Catalog.Register", pack(body))
                     self.assertEqual(error, "")
@@ -73,7 +73,7 @@ class Load(Peered):
         install_packages()
         here, there = Cluster(self, 1), Cluster(self, 1)
         self.establish(here, there)
-        self.fill(here)
+        self.fill(here, **({} if SOAK else {"Tags": ["t" * 6000]}))
         slow = Stranger(self, "accept")
         told = {"ServerAddresses": [slow.hears("address")], "PeerID": str(uuid.uuid4()), "EstablishmentSecret": "s", "Remote": {"Datacenter": "dc9"}}
         here.ask("Establish", PeerName="slow", PeeringToken=base64.b64encode(json.dumps(told).encode()).decode())
@@ -88,7 +88,7 @@ class Load(Peered):
             until(lambda status=status: self.status(there, 7) == [status], "the change is there", STEP)
             memory.append(here.members[0].server.memory("Anonymous") / 1024)
         print(f"anonymous memory beside a reader that stands still: {memory[0]:.1f} MiB after a change, {memory[-1]:.1f} after 40", flush=True)
-        self.assertLess(memory[-1] - memory[0], 48)  # 40 times the service are 52 MiB, in a soak
+        self.assertLess(memory[-1] - memory[0], 48)  # 40 times the service are 70 MiB, in a soak 52
 
 
 if __name__ == "__main__":

@@ -87,8 +87,9 @@ class Stranger:
 
     def hears_all(self, what, limit=STEP):
         """The same with what else it says."""
+        deadline = time.monotonic() + limit  # of all: heartbeats come until our server gives a silent stranger up
         while True:
-            event = self.events.get(timeout=limit)
+            event = self.events.get(timeout=max(0, deadline - time.monotonic()))
             if what in event:
                 return event
 
@@ -153,7 +154,9 @@ class Accepted(Peered):
         self.assertEqual(self.open(Remote={"Datacenter": "x" * 4096}).hears("code"), INVALID)  # is not even decoded
         first = self.open()
         self.assertEqual(first.requests(3), [("", each.removeprefix(URL)) for each in (SERVICES, NAMES, ROOTS)])
-        self.assertEqual(self.open().hears("code"), UNKNOWN)  # there is one
+        second = self.open().hears_all("code")
+        self.assertEqual(second["code"], UNKNOWN)
+        self.assertIn("there is an active stream", second["details"])
         self.assertEqual(self.here.ask("PeeringRead", Name="there").Peering.Remote.Datacenter, "dc9")
 
     def test_what_becomes_of_a_peering_decides(self):

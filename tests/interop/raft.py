@@ -264,6 +264,7 @@ class Raft(ClusterTest):
         with Cluster(self.directory, [Go, Ours, Ours], ours={"snapshot_threshold": 300}) as cluster:
             theirs, *ours = cluster.nodes
             over = threading.Event()
+            self.addCleanup(over.set)
             clients = [Client(ours, chance.random(), over) for _ in range(4)]
             for client in clients:
                 client.start()
@@ -275,6 +276,18 @@ class Raft(ClusterTest):
                             leader.ask(f"transfer {ours[0].name} {ours[0].address}")
                     over.wait(1)  # of work
                     self.disturb(cluster, disturbed, chance, over)
+            calm = time.monotonic()
+
+            def is_served(client):
+                return any(operation.begun > calm and operation.result is not None for _, operation in client.history[-10:])
+
+            def all_are_served():
+                if cluster.leader() is theirs:
+                    with contextlib.suppress(Refused):
+                        theirs.ask(f"transfer {ours[0].name} {ours[0].address}")
+                return all(map(is_served, clients))
+
+            until(all_are_served, "every client is served after the last fault")
             over.wait(1)
             over.set()
             for client in clients:

@@ -3,6 +3,8 @@
 leaders that stand still, all of them killed at once; and a recorded dialogue with the server that it was recorded for."""
 
 import contextlib
+import functools
+import pathlib
 import random
 import re
 import socket
@@ -13,6 +15,7 @@ import unittest
 
 from raft_nodes import LIMIT, Cluster, Go, Ours, Refused, pause, resume, until
 from raft_written import ClusterTest, Load
+from road import Road
 
 from server import ROOT, SOAK  # the path is set by raft_nodes
 
@@ -71,6 +74,16 @@ class Mixed(ClusterTest):
             joins.kill()
             self.write(cluster, 10)
             self.check(cluster)
+
+    def test_the_form_of_the_header_is_the_one_that_is_set(self):
+        for old in (True, False):
+            directory = self.enterContext(tempfile.TemporaryDirectory(prefix="sy-header-"))
+            road = functools.partial(Road, self, words=(b"\xa4Addr", None))  # a key of the new form only
+            with self.subTest(old_header=old), Cluster(pathlib.Path(directory), [Go, Ours], {**OURS, "old_header": old}, THEIRS, road) as cluster:
+                theirs, ours = cluster.nodes
+                cluster.lead(ours)
+                self.write(cluster, 3)
+                self.assertEqual(sum(connection.requests.count for connection in theirs.road.connections) == 0, old)
 
     def test_ours_is_elected_by_servers_that_know_no_pre_vote(self):
         patient = ["-heartbeat", "1h", "-election", "1h", "-lease", "1s"]  # they never stand

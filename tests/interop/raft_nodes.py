@@ -15,7 +15,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "system"))
 
-from process import START, TICK
+from process import SANITIZER_REPORT, START, TICK
 from server import Server
 
 PEER = os.environ.get("INTEROP_RAFT")
@@ -165,6 +165,8 @@ class Ours(Node):
         self.hang_up()
         self.server.kill()
         self.server.scratch.cleanup()
+        if SANITIZER_REPORT.search(self.server.log):
+            raise AssertionError(f"{self.name} has a sanitizer's report\n{self.server.log}")
 
     def stop(self):
         self.hang_up()
@@ -252,8 +254,12 @@ class Cluster:
             if road:
                 node.road = road(node.listens)
                 node.address = node.road.address
-        for node in self.nodes:
-            self.start(node)
+        try:
+            for node in self.nodes:
+                self.start(node)
+        except BaseException:
+            self.__exit__(*sys.exc_info())
+            raise
 
     def start(self, node):
         self.started.add(node)
@@ -263,16 +269,17 @@ class Cluster:
         return self
 
     def __exit__(self, kind, error, trace):
-        for node in self.nodes if kind is None else self.started:
-            try:
+        def end(node):
+            with contextlib.suppress(AttributeError, ValueError):
                 if kind is None:
-                    node.stop()
-                else:
-                    node.kill()
-                    if isinstance(node, Ours):
-                        print(f"--- log of {node.name}\n{node.server.log}")
-            except (AttributeError, ValueError):
-                pass
+                    return node.stop()
+                node.kill()
+                if isinstance(node, Ours):
+                    print(f"--- log of {node.name}\n{node.server.log}")
+
+        with contextlib.ExitStack() as each:  # also behind one that fails
+            for node in reversed(self.nodes) if kind is None else self.started:
+                each.callback(end, node)
 
     def alive(self, *without):
         return [node for node in self.nodes if node not in without]

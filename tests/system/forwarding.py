@@ -5,6 +5,7 @@ With CONSUL_BINARY in the environment the other server is a real Consul too.
 """
 
 import pathlib
+import random
 import socket
 import tempfile
 import unittest
@@ -121,13 +122,14 @@ class Forwarding(unittest.TestCase):
             self.assertEqual(client.call(CLEAR, other.address), (OK, "80"))
 
     def test_finds_the_server_again_after_its_restart(self):
-        """On another port: an address is not taken twice in a test."""
         tls = material("other-7")
+        address = (f"127.{random.randrange(1, 255)}.{random.randrange(256)}.1", 0)  # where nobody else takes its port meanwhile
         with forwarding_server(material("server-7")) as server, Client(server) as client:
             for _ in range(2):
-                with Server(tls=tls) as other:
-                    self.assertEqual(client.call(TLS, other.address), (OK, "80"))
-            self.assertEqual(client.call(TLS, other.address)[0], REFUSED)
+                with Server(tls=tls, listeners=[{"name": "server", "address": "%s:%d" % address}]) as other:
+                    address = other.address
+                    self.assertTrue(settles(lambda: client.call(TLS, address) == (OK, "80")))
+                self.assertEqual(client.call(TLS, address)[0], REFUSED)
 
     def test_looks_up_a_name(self):
         with Server(tls=material("other-8")) as other, forwarding_server(material("server-8")) as server, \

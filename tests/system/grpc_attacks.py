@@ -294,9 +294,12 @@ class Held(Attack):
         asked = message(b"\x0a" + bytes([0xB8, 0x17]) + bytes(3000) + b"\x10\xff\xff\x03")  # 3 000 bytes, 65 535 times
         for stream in range(1, 2 * 20, 2):
             client.send(opened(stream, REPEAT), frame(DATA, END_STREAM, stream, asked))
-        self.assert_holds_little()
-        timed_out = lambda: self.server.status()["connections"]["closed"]["timed_out"]  # noqa: E731
-        self.assertTrue(settles(lambda: timed_out() > 0), "still open long after write_timeout")
+
+        def is_given_up():
+            self.assert_holds_little()  # all the while: at first nothing is written, and in the end it is freed
+            return self.server.status()["connections"]["closed"]["timed_out"] > 0
+
+        self.assertTrue(settles(is_given_up), "still open long after write_timeout")
         self.account()
 
 

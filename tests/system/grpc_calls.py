@@ -11,6 +11,7 @@ import threading
 import unittest
 
 import grpc
+import http2
 import wire
 from certificates import Authority
 from echo_client import STEP, Echo, fields, request
@@ -163,6 +164,21 @@ class Calls(unittest.TestCase):
             next(chat)
         self.assertEqual(chat.code(), grpc.StatusCode.DEADLINE_EXCEEDED)
         self.assertTrue(settles(lambda: echo.chats() == 0))
+
+
+class Deadline(unittest.TestCase):
+    def test_the_server_keeps_it_for_a_client_that_does_not(self):
+        """gRPC's own clients reset their stream at the deadline, which would end the call by itself."""
+        with serve(max_connection_age="10m") as server, wire.dial(server.addresses["clear"]) as connection:
+            client = http2.Client(connection)
+            client.settle()
+            headers = http2.call_headers("/switchyard.test.v1.Echo/Chat") + http2.literal(b"grpc-timeout", b"2S")
+            client.send(http2.frame(http2.HEADERS, http2.END_HEADERS, 1, headers), http2.frame(http2.DATA, 0, 1, http2.message(b"")))
+            while client.read().kind != http2.DATA:  # the chat has begun
+                pass
+            while (got := client.read()).stream != 1:
+                pass
+            self.assertTrue(got.kind == http2.RST_STREAM or got.flags & http2.END_STREAM, got)
 
 
 class Swapped(unittest.TestCase):

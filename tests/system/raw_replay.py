@@ -153,16 +153,20 @@ raw-107-acl-KVS.Get-master
 
 
 def setUpModule():
-    global clear, encrypted, with_raft
+    global clear, encrypted, with_raft, by_default
     scratch = tempfile.TemporaryDirectory(prefix="sy-raw-")
     unittest.addModuleCleanup(scratch.cleanup)
     authority = Authority(pathlib.Path(scratch.name) / "ca")
     certificate, key = authority.issue("server")
     tls = {"ca": authority.certificate, "certificate": certificate, "key": key, "verify_incoming": True}
-    clear = unittest.enterModuleContext(serve())
-    encrypted = unittest.enterModuleContext(serve(tls=tls))
-    raft = {"library": "raft.so", "config": {"node": "s1", "bootstrap": True, "data_dir": f"{scratch.name}/raft"}}
-    with_raft = unittest.enterModuleContext(serve(plugins={"raft": raft}))
+    # What was closed at once must not be closed by a time limit here.
+    never = "600s"
+    limits, netrpc = {"handshake_timeout": never}, {"library": "netrpc.so", "config": {"request_timeout": never}}
+    clear = unittest.enterModuleContext(serve(limits=limits, plugins={"netrpc": netrpc}))
+    by_default = unittest.enterModuleContext(serve())
+    encrypted = unittest.enterModuleContext(serve(tls=tls, limits=limits, plugins={"netrpc": netrpc}))
+    raft = {"library": "raft.so", "config": {"node": "s1", "bootstrap": True, "io_timeout": never, "data_dir": f"{scratch.name}/raft"}}
+    with_raft = unittest.enterModuleContext(serve(limits=limits, plugins={"raft": raft}))
 
 
 def end_of(connection):
@@ -263,7 +267,7 @@ class Replay(unittest.TestCase):
 
     def replay(self, name, change=None):
         sent, received = self.load(name, change)
-        connection = self.dial(with_raft if name in WITH_RAFT else clear)
+        connection = self.dial(with_raft if name in WITH_RAFT else clear if sent else by_default)
         begin = wire.time.monotonic()
         wire.send(connection, sent)
         if "byte4-yamux" in name:

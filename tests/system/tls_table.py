@@ -19,10 +19,11 @@ from wire import FORWARDING, GRPC, INSECURE, RAFT, RPC, SNAPSHOT, TLS, YAMUX, Cl
 VERSIONS = (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)
 UNROUTED = (0x02, 0x06, GRPC, FORWARDING, 0x0A, 0x13, 0x14, 0x17, 0x47, 0xFF)
 ROUTED = (RPC, YAMUX) if consul.BINARY else (RPC, RAFT, YAMUX, SNAPSHOT)
+NEVER = "600s"  # what is closed here is closed for what it says, not by a time limit
 
 # Plugins for what the table names and netrpc does not speak: echo stands in, as a stream and as a descriptor.
 PLUGINS = {
-    "netrpc": {"library": "netrpc.so"},
+    "netrpc": {"library": "netrpc.so", "config": {"request_timeout": NEVER}},
     "echo": {
         "library": "echo.so",
         "route": [
@@ -74,7 +75,7 @@ class Configuration:
 
     @classmethod
     def setUpClass(cls):
-        cls.server = serve(tls=cls.tls(), limits={"connections_per_client": 0}, plugins=PLUGINS)
+        cls.server = serve(tls=cls.tls(), limits={"connections_per_client": 0, "handshake_timeout": NEVER}, plugins=PLUGINS)
         cls.addClassCleanup(cls.end)
 
     @classmethod
@@ -240,12 +241,13 @@ class WithMaterial(Configuration):
     def test_native_tls_without_a_known_name_is_closed(self):
         for names in ((), ("h2",), ("consul/rpc-gossip",), ("consul/rpc-multiple",), ("consul/rpc-singl",)):
             for identity, version in self.each("good"):
-                with self.subTest(names=names, version=version.name):
-                    try:
-                        connection = self.encrypted(None, identity, names, version)
-                    except Refused:
-                        continue  # alert no_application_protocol
-                    self.assert_closed(connection, b"\0" + wire.request())
+                for first in (b"\0" + wire.request(), wire.request(), wire.frame(wire.PING, wire.SYN, 0, 1)):  # what some route answers
+                    with self.subTest(names=names, version=version.name, first=first[:2]):
+                        try:
+                            connection = self.encrypted(None, identity, names, version)
+                        except Refused:
+                            continue  # alert no_application_protocol
+                        self.assert_closed(connection, first)
 
     def test_old_tls_versions_are_refused(self):
         with warnings.catch_warnings():
@@ -254,7 +256,7 @@ class WithMaterial(Configuration):
             context.set_ciphers("DEFAULT:@SECLEVEL=0")
             context.minimum_version = context.maximum_version = ssl.TLSVersion.TLSv1_1
         for tag in (TLS, INSECURE):
-            with self.subTest(tag=tag), self.assertRaises(Refused):
+            with self.subTest(tag=tag), self.assertRaisesRegex(Refused, "(?i)protocol.version"):  # not for want of a cipher
                 wire.handshake(self.clear(), context, tag)
 
 
