@@ -1,7 +1,8 @@
 """Compiles every header of the SDK alone, in every language and standard it promises, with every compiler given.
 
 Usage: header_matrix.py INCLUDE_DIRECTORY TEST_DIRECTORY C_COMPILER=CXX_COMPILER...
-*.h is C99, C11, C17 and C++20; *.hpp is C++20. The frozen layout and signatures are C11, and are held here too."""
+*.h is C99, C11, C17 and C++20; *.hpp is C++20. The frozen layout and signatures are C11, and are held here too.
+And classes with a mistake are no plugins: the compiler says which."""
 
 import concurrent.futures
 import os
@@ -10,6 +11,21 @@ import subprocess
 import sys
 
 FLAGS = ["-fsyntax-only", "-Wall", "-Wextra", "-Wshadow", "-Wconversion", "-pedantic-errors", "-Werror"]
+
+# members of a class, and what the compiler is to say
+MISTAKES = [
+    ("private: void health();", "health is public and takes nothing"),
+    ("void health(switchyard::Host);", "health is public and takes nothing"),
+    ("bool health();", "false would be SY_OK"),
+    ("void check_config(std::string_view);", "check_config is public and static"),
+    ("void start(int); void activate(int);", "activate is public and takes nothing"),
+    ("protected: void stop();", "stop is public and takes nothing"),
+    ("void serve_descriptor(std::uint32_t, const sy_descriptor&);", "a plugin that serves can drain and abort"),
+]
+PLUGIN = """#include <switchyard/plugin.hpp>
+struct Mine {{ Mine(switchyard::Host, std::string_view); {} }};
+constinit const sy_plugin plugin = switchyard::Plugin<Mine>::describe("a.b", "1.0.0", "");
+"""
 
 
 def jobs(include, tests, compilers):
@@ -39,6 +55,12 @@ def main(include, tests, *compilers):
             if status != 0:
                 failures += 1
                 print(" ".join(command), said, sep="\n")
+    for cxx in (pair.split("=")[1] for pair in compilers):
+        for members, sentence in MISTAKES:
+            done = subprocess.run([cxx, *FLAGS, f"-I{include}", "-std=c++20", "-x", "c++", "-"], input=PLUGIN.format(members), capture_output=True, text=True)
+            if not any("error" in line and sentence in line for line in done.stderr.splitlines()):
+                failures += 1
+                print(f"{cxx} does not say {sentence!r} of {members}", done.stderr, sep="\n")
     print(f"{len(commands)} compilations, {failures} failures")
     return failures != 0
 

@@ -12,6 +12,7 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <type_traits>
 
 namespace switchyard {
 
@@ -57,6 +58,41 @@ struct State {
   std::span<const int> descriptors;
 };
 
+namespace detail {
+
+/// Those that a plugin may do without, so that no host misses them.
+struct Hooks {
+  int check_config, start, activate, health, stop;
+};
+
+struct NoHooks {};
+
+/// A name of Hooks is ambiguous here when `T` has it too, be it private or of any type.
+template <class T>
+struct BesideHooks : std::conditional_t<std::is_final_v<T>, NoHooks, T>, Hooks {};
+
+/// What has the name of a hook and cannot be called as one would be passed over in silence.
+template <class T, class Own = BesideHooks<T>>
+consteval void check_hooks() {
+  static_assert(
+      requires { &Own::check_config; } || requires { T::check_config(std::string_view{}); },
+      "check_config is public and static, and takes a std::string_view");
+  static_assert(
+      requires { &Own::start; } || requires(T & self) { self.start(); },
+      "start is public and takes nothing");
+  static_assert(
+      requires { &Own::activate; } || requires(T & self) { self.activate(); },
+      "activate is public and takes nothing");
+  static_assert(
+      requires { &Own::health; } || requires(T & self) { self.health(); },
+      "health is public and takes nothing");
+  static_assert(
+      requires { &Own::stop; } || requires(T & self) { self.stop(); },
+      "stop is public and takes nothing");
+}
+
+} // namespace detail
+
 /// Makes a plugin of a class. `T` has
 ///
 ///     T(Host host, std::string_view config);            // init
@@ -94,6 +130,7 @@ public:
   describe(const char* id, const char* version, const char* manifest) noexcept {
     static_assert(
         std::constructible_from<T, Host, std::string_view>, "T(Host, std::string_view config)");
+    detail::check_hooks<T>();
     static_assert(
         !kServes || (requires(T & self, DrainDone done) {
           self.drain(std::chrono::nanoseconds{}, done);
