@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <atomic>
 #include <future>
 #include <utility>
@@ -47,7 +48,10 @@ void LoopWatch::ask(const std::shared_ptr<Watched>& watched) {
   });
 }
 
-void LoopWatch::look(milliseconds limit) {
+void LoopWatch::look(milliseconds limit, std::chrono::steady_clock::time_point now) {
+  // Looks are late while this thread waits in a swap, likely for the very loop that is stuck.
+  const auto before = std::exchange(looked_, now).value_or(now);
+  const auto gap = std::max(kInterval, std::chrono::floor<std::chrono::seconds>(now - before));
   for (std::uint32_t index = 0; index < loops_.size(); ++index) {
     auto& watched = *loops_[index];
     if (!watched.asked) {
@@ -56,8 +60,9 @@ void LoopWatch::look(milliseconds limit) {
       ask(loops_[index]);
       continue;
     }
-    watched.waited += kInterval;
-    if (watched.waited < limit || std::exchange(watched.found, true)) continue;
+    const auto counts = watched.waited == milliseconds{0} ? kInterval : watched.waited + gap;
+    watched.waited += gap;
+    if (counts < limit || std::exchange(watched.found, true)) continue;
     log_->error(
         "{}; its connections wait, new ones too: unless it goes on, restart the server",
         to_string(describe(index, watched.waited)));

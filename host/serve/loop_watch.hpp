@@ -23,9 +23,10 @@ struct StuckLoop {
 /// "loop 1 did nothing for 10 s: a call of plugin x does not return (serve())"
 [[nodiscard]] std::string to_string(const StuckLoop& stuck);
 
-/// Finds out which loops are stuck, by asking each for a turn. Time is counted in looks, so that a
-/// process that was stopped as a whole finds none. One thread, which is no loop's, and the one that
-/// ends plugins: it reads their names. Not after a loop has ended.
+/// Finds out which loops are stuck, by asking each for a turn. The first look after that
+/// counts as one interval, however late it is, so that a process that was stopped as a whole finds
+/// none. One thread, which is no loop's, and the one that ends plugins: it reads their names. Not
+/// after a loop has ended.
 class LoopWatch {
 public:
   /// How often look() is called.
@@ -37,7 +38,7 @@ public:
   void add(boost::asio::io_context::executor_type loop);
 
   /// Logs the loops that have now had no turn for `limit`, and those that go on after that.
-  void look(std::chrono::milliseconds limit);
+  void look(std::chrono::milliseconds limit, std::chrono::steady_clock::time_point now);
 
   /// Those that look() has found, and that have had no turn since.
   [[nodiscard]] std::vector<StuckLoop> stuck() const;
@@ -55,6 +56,7 @@ private:
 
   std::shared_ptr<spdlog::logger> log_;
   std::vector<std::shared_ptr<Watched>> loops_;
+  std::optional<std::chrono::steady_clock::time_point> looked_; ///< last
 };
 
 } // namespace switchyard::host

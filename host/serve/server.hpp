@@ -109,7 +109,7 @@ public:
       std::chrono::milliseconds limit);
 
   /// Each LoopWatch::kInterval, until finish().
-  void look_at_loops() { watch_.look(config_.limits.control_timeout); }
+  void look_at_loops() { watch_.look(config_.limits.control_timeout, Loop::Clock::now()); }
 
   /// The same for the health of plugins. The server has started.
   void look_at_plugins() { health_.look(*plugins_); }

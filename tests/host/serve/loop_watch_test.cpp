@@ -37,16 +37,17 @@ protected:
   }
 
   /// So many looks with a limit of 3 s, while only loop 0 has turns.
-  void look(int times) {
+  void look(int times, std::chrono::milliseconds apart = LoopWatch::kInterval) {
     while (times-- > 0) {
       turn(0);
-      watch.look(3s);
+      watch.look(3s, now_ += apart);
     }
   }
 
   [[nodiscard]] std::vector<std::string> logged() const { return sink_->last_formatted(); }
 
 private:
+  std::chrono::steady_clock::time_point now_;
   const std::shared_ptr<spdlog::sinks::ringbuffer_sink_st> sink_ =
       std::make_shared<spdlog::sinks::ringbuffer_sink_st>(8);
 
@@ -86,6 +87,21 @@ TEST_F(WatchedLoops, OneThatGoesOnIsNotStuckAndCanBeAgain) {
           StartsWith("error loop 1"),
           StartsWith("warning loop 1 goes on after 4 s"),
           StartsWith("error loop 1 did nothing for 3 s")));
+}
+
+TEST_F(WatchedLoops, TimeCountsInWhichNobodyLooked) {
+  look(1);
+  look(1, 10s);
+  EXPECT_THAT(logged(), ElementsAre(StartsWith("error loop 1 did nothing for 11 s")));
+}
+
+TEST_F(WatchedLoops, NoneIsStuckForHavingBeenStoppedWithTheProcess) {
+  turn(1);
+  look(1);
+  look(1, 60s);
+  turn(1);
+  look(1);
+  EXPECT_THAT(logged(), IsEmpty());
 }
 
 TEST_F(WatchedLoops, OneThatIsStuckInAPluginIsSaidWithIt) {
