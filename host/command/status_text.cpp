@@ -341,7 +341,7 @@ std::string plan_text(const json::object& plan) {
   if (field(plan, "one_way") == "yes")
     add("one way:           ", "there is no swap back, for the old one cannot read what it writes");
   if (const auto not_now = field(plan, "not_now"); !not_now.empty()) add("but not now: ", not_now);
-  return text;
+  return text + warnings_text(plan);
 }
 
 } // namespace switchyard::host

@@ -167,7 +167,7 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
                std::to_string(record.crashes) + (record.crashes == 1 ? " time" : " times");
   if (quarantined) {
     about += ": it is quarantined and " + record.before->version + " (sha256 " +
-             short_hash(*record.before) + ") is used; plugin swap to another version lifts that";
+             short_hash(*record.before) + ") is used; the next plugin swap lifts that";
   }
   save();
   return about;
@@ -259,6 +259,16 @@ OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {
   return refuse(RefusalCode::KeptChanged, plugin, {version.version, version.source});
 }
 
+std::optional<std::string>
+SwapRecords::held_against(std::string_view plugin, std::string_view sha256) const {
+  const auto found = records_.find(plugin);
+  if (found == records_.end()) return std::nullopt;
+  const auto& record = found->second;
+  if (!record.quarantined || record.now.sha256 != sha256) return std::nullopt;
+  return "this very file (sha256 " + short_hash(record.now) +
+         ") was quarantined for crashing the server";
+}
+
 bool SwapRecords::rolled_back(std::string_view plugin) const {
   const auto found = records_.find(plugin);
   return found != records_.end() && found->second.rolled_back;
@@ -293,7 +303,7 @@ json::object SwapRecords::describe(std::string_view plugin) const {
   if (record.quarantined) {
     object["quarantined"] = "version " + record.now.version + " (sha256 " + short_hash(record.now) +
                             ") has crashed " + std::to_string(record.crashes) +
-                            " times and is quarantined; plugin swap to another version lifts that";
+                            " times and is quarantined; the next plugin swap lifts that";
   }
   return object;
 }

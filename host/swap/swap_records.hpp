@@ -87,6 +87,10 @@ public:
   /// plugins.toml holds again for a plugin of this name.
   void discard(std::string_view plugin);
 
+  /// A warning for who brings the bytes of a quarantined version again; the cause may have gone.
+  [[nodiscard]] std::optional<std::string>
+  held_against(std::string_view plugin, std::string_view sha256) const;
+
   /// What `status` and `plugin why` say of it; empty when there is nothing to say.
   [[nodiscard]] boost::json::object describe(std::string_view plugin) const;
 

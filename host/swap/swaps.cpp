@@ -287,6 +287,7 @@ void Swaps::Swap::open_window() {
   const auto watched = plugin_.warm() != nullptr && !exclusive_ && !rollback_;
   const auto window = watched ? swaps_.around.config.swap.window : std::chrono::milliseconds{0};
   swaps_.undone.erase(&plugin_);
+  const auto known = swaps_.around.records.held_against(plugin_.name(), plugin_.serving().sha256());
   // The disk knows it before the operator does.
   has_window_ = window.count() != 0;
   if (has_window_) {
@@ -305,6 +306,7 @@ void Swaps::Swap::open_window() {
     answer["before"] = {
         {"generation", before->generation()}, {"version", before->manifest()->version}};
   }
+  if (known) answer["warnings"] = json::array{*known};
   reply_.end(swaps_.with_warning(std::move(answer)));
   swaps_.restart_users(plugin_, [self = weak_from_this()](const Refusal& why) {
     if (const auto open = self.lock()) open->happen(SwapEvent::Refused, why);
@@ -524,7 +526,7 @@ void Swaps::State::note_forced(const Generations& plugin, const Instance& genera
 
 json::object Swaps::State::with_warning(json::object answer) const {
   if (const auto& unsaved = around.records.unsaved(); !unsaved.empty())
-    answer["warnings"].emplace_array().emplace_back(unsaved);
+    answer.emplace("warnings", json::array{}).first->value().as_array().emplace_back(unsaved);
   return answer;
 }
 
@@ -560,6 +562,9 @@ ControlReply Swaps::plan(const std::string& name, const std::string& library, bo
   if (!plan) return failure(plan.error().text);
   const auto refusal = s.no_swap_now(*plugin);
   (*plan)["not_now"] = refusal ? refusal->text : std::string{};
+  if (const auto known =
+          s.around.records.held_against(name, plan->at("to").at("sha256").as_string()))
+    (*plan)["warnings"] = json::array{*known};
   return *std::move(plan);
 }
 

@@ -366,6 +366,18 @@ class Crashes(VersionCase):
         self.assertNotIn("quarantine", self.ask("status"), "it is lifted")
         process.stop()
 
+    def test_who_brings_the_same_bytes_again_is_told(self):
+        self.write()
+        process = self.start()
+        self.swap(self.bad)
+        for _ in range(2):
+            self.crash(process)
+            process = self.start()
+        self.assertNotIn("quarantined", self.ask("plugin", "swap", "swapped", self.another("other.so"), "--dry-run"))
+        for flags in (["--dry-run"], []):
+            self.assertIn("was quarantined for crashing the server", self.ask("plugin", "swap", "swapped", self.bad, *flags))
+        process.stop()
+
     def test_are_forgotten_when_the_file_holds_again(self):
         self.write()
         process = self.start()
