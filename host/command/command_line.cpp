@@ -151,6 +151,9 @@ void add_swap(CLI::App& plugin, Order& order) {
       std::chrono::milliseconds{1},
       "For so long, an hour at most")
       ->needs(canary);
+  swap->footer(
+      "\nThe server carries it out: ^C ends this command, not the swap. \"plugin why\" tells what\n"
+      "has become of it, and \"plugin rollback\" takes it back.");
   swap->callback(
       [&order] { order.carry_out = [&order] { return plugin_swap(order.target, order.swap); }; });
 

@@ -1,4 +1,5 @@
 #include <host/plugin/control_api.hpp>
+#include <host/services/failure.hpp>
 
 #include <utility>
 #include <vector>
@@ -87,9 +88,10 @@ std::optional<OrRefusal<void>> ControlApi::take_health() {
 
 OrRefusal<void> ControlApi::drain(std::uint64_t deadline, std::shared_ptr<DrainEnd> end) {
   return call(
-      "drain()", [table = table_, of = instance_, deadline, end = std::move(end)](sy_error*) {
+      "drain()", [table = table_, of = instance_, deadline, end = std::move(end)](sy_error* error) {
         const auto reach = [](void* context) { static_cast<DrainEnd*>(context)->reach(); };
-        return table->drain(of, deadline, reach, end.get());
+        const auto status = table->drain(of, deadline, reach, end.get());
+        return status == SY_OK ? status : fail(error, status, "only its log can say why");
       });
 }
 

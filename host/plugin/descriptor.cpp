@@ -62,7 +62,8 @@ std::optional<std::string> missing_function(const sy_plugin& descriptor, const M
   };
 
   for (const auto& function : functions) {
-    if (!function.there) return std::string{function.name} + " is NULL";
+    if (function.there) continue;
+    return std::string{function.name} + " is NULL: define it, in C++ as a public member";
   }
   return std::nullopt;
 }

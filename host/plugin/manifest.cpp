@@ -1,6 +1,6 @@
 #include <host/plugin/manifest.hpp>
 
-#include <boost/json/parse.hpp>
+#include <boost/json/parser.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
@@ -324,8 +324,13 @@ boost::system::result<Manifest, ManifestFault> parse_manifest(std::string_view t
         std::to_string(kManifestSizeMax)};
   }
   boost::system::error_code ec;
-  const auto value = json::parse({text.data(), text.size()}, ec);
-  if (ec) return ManifestFault{"it is not JSON: " + ec.message()};
+  json::parser parser;
+  const auto good = text.substr(0, parser.write(text.data(), text.size(), ec));
+  if (ec) {
+    const auto line = std::to_string(1 + std::ranges::count(good, '\n'));
+    return ManifestFault{"it is not JSON: " + ec.message() + " in line " + line};
+  }
+  const auto value = parser.release();
   if (!value.is_object()) return ManifestFault{"it is not a JSON object"};
   try {
     return read(Section{value.get_object(), ""});

@@ -329,7 +329,9 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
   if (serving != nullptr && serving->exclusive) return "plugin swap takes it, or a restart";
   if (const auto refusal = reloads_.around.swaps.not_now(wanted.name)) return refusal->text;
   const auto refusal = refusal_of_file(wanted);
-  return refusal.empty() ? refusal : refusal + "; restart the server for it";
+  // That program may be of a later version than this process, as the file is.
+  return refusal.empty() ? refusal
+                         : refusal + "; \"switchyard check\" tells whether a restart would take it";
 }
 
 /// Then it needs no new generation, of which exclusive plugins could not all have one. With

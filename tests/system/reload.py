@@ -174,7 +174,7 @@ class Follows(Reload):
         self.write(server, limits={"handshake_timeout": "6s"})
         said = command("reload", "--socket", server.socket)
         self.assertRegex(said, "limits.handshake_timeout")
-        self.assertRegex(said, r"but plugin netrpc stays, although its file is another now: .*installed\.so.*; restart the server for it")
+        self.assertRegex(said, r"but plugin netrpc stays, although its file is another now: .*installed\.so.*; .switchyard check. tells whether a restart would take it")
         self.assertRegex(said, r"but plugin swapped stays, although its file is another now: .*a trial of init\(\) failed")
         self.assertEqual(self.says(server.address), b"good\n")
         self.assertEqual(self.plugins(server)["netrpc"]["generation"], 1)

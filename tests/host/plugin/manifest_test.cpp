@@ -50,8 +50,9 @@ TEST(Manifest, NamesThePlaceOfWhatIsWrong) {
     std::string text;
     std::string_view clause;
   } cases[] = {
-      {"", "it is not JSON: incomplete JSON"},
-      {"{} {}", "it is not JSON: extra data"},
+      {"", "it is not JSON: incomplete JSON in line 1"},
+      {"{} {}", "it is not JSON: extra data in line 1"},
+      {"{\n\"id\": \"a\"\n\"version\": 1\n}", "it is not JSON: syntax error in line 3"},
       {"[]", "it is not a JSON object"},
       {"null", "it is not a JSON object"},
       {"{}", "id: is missing"},
@@ -136,7 +137,7 @@ TEST(Manifest, NamesThePlaceOfWhatIsWrong) {
       {with(R"("requires":[{"interface":"a/1"},{"min_minor":1}])"),
        "requires[1].interface: is missing"},
       {std::string(65536, ' '), "it has 65536 bytes, more than 65535"},
-      {std::string(60, '['), "it is not JSON: too deep"},
+      {std::string(60, '['), "it is not JSON: too deep in line 1"},
   };
 
   for (const auto& c : cases) {

@@ -130,7 +130,7 @@ TEST(PluginSet, CountsADrainThatFailsAsDone) {
   EXPECT_EQ(done, 1);
   EXPECT_THAT(
       yard.log(),
-      Contains("fail_in_drain plugin fail_in_drain: drain() failed: it does not say why"));
+      Contains("fail_in_drain plugin fail_in_drain: drain() failed: only its log can say why"));
   running.set->stop();
   EXPECT_EQ(running["fail_in_drain"].state(), PluginState::Unloaded);
 }
