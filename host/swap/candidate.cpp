@@ -1,4 +1,6 @@
 #include <host/plugin/generations.hpp>
+#include <host/plugin/plugin_set.hpp>
+#include <host/swap/canary.hpp>
 #include <host/swap/candidate.hpp>
 #include <host/swap/flip.hpp>
 #include <host/swap/hand_over.hpp>
@@ -15,6 +17,13 @@ using enum RefusalCode;
 constexpr int kHealthChecks = 3;
 
 } // namespace
+
+OrRefusal<void> may_follow(const Generations& plugin, const PluginSet& plugins, bool with_canary) {
+  auto fits = with_canary ? Canary::possible(plugin) : OrRefusal<void>{};
+  if (fits && HandOver::needed(plugin)) fits = HandOver::possible(plugin);
+  // Last: the file of another plugin would be told to give its protocols other names.
+  return fits ? plugins.fits(plugin) : fits;
+}
 
 OrRefusal<void> stays_registrar(const Generations& plugin) {
   const auto& before = plugin.serving();

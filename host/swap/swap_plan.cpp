@@ -1,6 +1,5 @@
 #include <host/plugin/plugin_set.hpp>
 #include <host/services/services.hpp>
-#include <host/swap/canary.hpp>
 #include <host/swap/candidate.hpp>
 #include <host/swap/hand_over.hpp>
 #include <host/swap/swap_plan.hpp>
@@ -52,10 +51,8 @@ OrRefusal<json::object> plan_swap(
     const Services& services) {
   auto& fresh = plugin.prepare(plugin.file(library));
   auto judged = fresh.verify();
-  if (judged) judged = plugins.fits(plugin);
+  if (judged) judged = may_follow(plugin, plugins, with_canary);
   if (judged) judged = stays_registrar(plugin);
-  if (judged && with_canary) judged = Canary::possible(plugin);
-  if (judged && HandOver::needed(plugin)) judged = HandOver::possible(plugin);
   if (judged) judged = try_out(fresh);
   const auto to = brief(fresh);
   const auto one_way = judged && HandOver::needed(plugin) && HandOver::one_way(plugin);

@@ -187,9 +187,7 @@ OrRefusal<void> Swaps::Swap::perform() {
       if (auto busy = busy_relative(plugin_.name(), swaps_.related(plugin_))) return *busy;
     }
     exclusive_ = HandOver::needed(plugin_);
-    auto fits = swaps_.around.plugins.fits(plugin_);
-    if (fits && canary_) fits = Canary::possible(plugin_);
-    return fits && exclusive_ ? HandOver::possible(plugin_) : fits;
+    return may_follow(plugin_, swaps_.around.plugins, canary_.has_value());
   }
   case SwapPhase::Probe: return try_out(*candidate);
   case SwapPhase::Start: return candidate->stand_by();
