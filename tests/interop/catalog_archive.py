@@ -25,7 +25,7 @@ from backups import RESTORE, ask, split
 import consul
 from process import freeze
 from raft_nodes import address, until
-from server import ROOT, command
+from server import PLUGINS, ROOT, command
 from speaker import Speaker, decode, pack
 
 VALUE = bytes(range(256)) * 2000
@@ -149,7 +149,15 @@ class Archives(Clustered):
         ):
             answer, _ = ask(member.at, body=damaged, Op=RESTORE)
             self.assertEqual(answer["Error"].decode(), why)
+            member.server.wait_for_line(f"restoring an archive has failed why={why}")
         self.assertEqual(held(member), {"a/key": VALUE, "another": b"1"})
+        self.assertEqual(ask(member.at, body=archive, Op=RESTORE)[0]["Error"], b"")
+        member.server.wait_for_line("has put an archive in the place of the cluster's state")
+
+    def test_the_file_of_another_plugin_is_called_so(self):
+        (member,) = self.cluster(1)
+        said = command("plugin", "swap", "raft", PLUGINS / "catalog.so", "--socket", member.server.socket, expected=1)
+        self.assertIn("hands nothing over to dev.switchyard.catalog", said)
 
     def test_a_swap_waits_for_nobody(self):
         (member,) = self.cluster(1)

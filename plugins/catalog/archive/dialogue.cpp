@@ -205,9 +205,17 @@ void Dialogue::save(const consul::SnapshotRequest& request) {
 void Dialogue::restore() {
   StateFile file{server_.config().data_dir};
   const auto meta = unpack(file);
-  if (!meta) return refuse(meta.error().sentence);
+  const auto fail = [this](const std::string& why) {
+    server_.host().log(SY_LOG_WARN, "restoring an archive has failed why=" + why);
+    refuse(why);
+  };
+  if (!meta) return fail(meta.error().sentence);
   const auto why = client_.wait(connections_.restore(file, meta->index));
-  if (!why.empty()) return refuse("Raft error when restoring snapshot: " + why);
+  if (!why.empty()) return fail("Raft error when restoring snapshot: " + why);
+  server_.host().log(
+      SY_LOG_WARN,
+      "a client has put an archive in the place of the cluster's state archive_index=" +
+          std::to_string(meta->index));
   time_sessions();
   answer({});
 }
