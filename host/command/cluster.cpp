@@ -117,10 +117,19 @@ constexpr std::chrono::seconds kTell{2};
 constexpr const char* kSeePeers =
     "may be a member without a vote: see \"switchyard cluster peers\"";
 
+constexpr const char* kWhoJoins =
+    "A server that joins has that name as its node, bootstrap = false, empty data directories, and "
+    "a certificate of this cluster's CA where there is TLS";
+
 /// Waits until the member `id` has the log up to `index`. `why`: a clause when it is known not to
-/// follow; what else goes wrong has been reported.
-ExitCode
-catch_up(const Target& target, const std::string& id, std::uint64_t index, std::string& why) {
+/// follow; what else goes wrong has been reported. One that `is_new` must have had no log: entries
+/// of another cluster with the same indexes and terms would pass for ours, and stay.
+ExitCode catch_up(
+    const Target& target,
+    const std::string& id,
+    std::uint64_t index,
+    bool is_new,
+    std::string& why) {
   using Clock = std::chrono::steady_clock;
   const auto give_up = [&](const std::string& clause) {
     const auto sentence = id + " is not known to follow (" + clause + ") and " + kSeePeers;
@@ -145,12 +154,17 @@ catch_up(const Target& target, const std::string& id, std::uint64_t index, std::
       if (now - known < kUnknown) continue;
       return give_up("this server leads no more, or its raft does not say");
     }
+    if (is_new && member->brought != 0) {
+      why = "it was not empty: its log went up to entry " + std::to_string(member->brought);
+      return kDone;
+    }
     if (member->follows() && member->match >= index) return kDone;
     // A long wait for the answer says nothing of the time in between.
     const auto step = std::min<Clock::duration>(now - std::exchange(known, now), kOutOfStep / 5);
     out_of_step = member->follows() ? Clock::duration{0} : out_of_step + step;
     if (out_of_step > kOutOfStep) {
       why = standing(*member);
+      if (member->match != 0) why += "; it has been sent entries, so empty it again";
       return kDone;
     }
     if (now - begun > kCatchingUp) return give_up("it does not catch up; ask again later");
@@ -166,7 +180,8 @@ catch_up(const Target& target, const std::string& id, std::uint64_t index, std::
 ExitCode try_without_vote(const Target& target, const ClusterOrder& order, bool is_member) {
   std::string why;
   const auto code = with_answer(target, to_add(order, false), [&](const json::object& added) {
-    return catch_up(target, order.id, added.at("index").to_number<std::uint64_t>(), why);
+    return catch_up(
+        target, order.id, added.at("index").to_number<std::uint64_t>(), !is_member, why);
   });
   if (why.empty()) return code;
   const auto refuse = [&](const json::object& removed) {
@@ -174,9 +189,7 @@ ExitCode try_without_vote(const Target& target, const ClusterOrder& order, bool 
         target.output,
         kFailed,
         order.id + " is not known to follow (" + why + ") and " +
-            (removed.empty() ? kSeePeers : "has not been added") +
-            ". A server that joins has that name as its node, bootstrap = false, empty data "
-            "directories, and a certificate of this cluster's CA where there is TLS");
+            (removed.empty() ? kSeePeers : "has not been added") + ". " + kWhoJoins);
   };
   if (is_member) return refuse({});
   return with_any_answer(
@@ -257,6 +270,14 @@ ExitCode cluster_add(const Target& target, const ClusterOrder& order) {
           order.id + " is at " + known->address +
               ". Give another server a name of its own; if this one has moved, say --yes");
     }
+    if (!order.nonvoter && known && known->voter && !known->follows()) {
+      return report(
+          target.output,
+          kFailed,
+          order.id + " is a member already and does not follow (" + standing(*known) +
+              "), which adding does not mend. If it has lost its data, remove it first. " +
+              kWhoJoins);
+    }
     if (order.nonvoter || (known && known->voter) || text(peers, "role") != "leader") return add();
     if (!is_reachable(order.address)) {
       return report(
@@ -329,11 +350,12 @@ ExitCode cluster_recover(const Target& target, const ClusterOrder& order) {
   ExitCode code = kDone;
   const std::string warning =
       "This makes this server the only member of its cluster. What had not reached it is lost, "
-      "even "
-      "if it was acknowledged; what was not certain yet becomes so. If another server of the old "
+      "even if it was acknowledged; what was not certain yet becomes so. If another server of the "
+      "old "
       "cluster still runs, there are two clusters then. Choose the server whose log goes furthest "
       "(\"last\" in \"switchyard cluster peers\") before anything is emptied, and stop the others. "
-      "Empty them only once this one serves, and add them to it then.";
+      "Only once this one serves, empty them, start them with bootstrap = false, and add them to "
+      "it.";
   if (!meant(target.output, order.yes, warning, code)) return code;
   return carry_out(
       target, {{"command", "cluster.recover"}}, "this server is the only member of its cluster");

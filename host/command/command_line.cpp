@@ -296,6 +296,9 @@ void add_cluster(CLI::App& app, Order& order) {
       "--yes",
       wanted.yes,
       "Give it a vote at once, although it may not follow; or move it to this address");
+  join->footer(
+      "\nA new server is a member without a vote until it has the log. After ^C it stays one:\n"
+      "add it again, or remove it.");
   join->callback([&order] {
     order.carry_out = [&order] { return cluster_add(order.target, order.cluster); };
   });

@@ -48,11 +48,13 @@ Member member_of(const json::object& server) {
     return value != nullptr && *value == true;
   };
   Member member{
-      text(server, "id"), text(server, "address"), yes("voter"), yes("leader"), {}, 0, {}};
+      text(server, "id"), text(server, "address"), yes("voter"), yes("leader"), {}, 0, {}, 0};
   if (server.contains("answers")) member.answers = yes("answers");
   json::error_code none;
   if (const auto* match = server.if_contains("match"))
     member.match = match->to_number<std::uint64_t>(none);
+  if (const auto* brought = server.if_contains("brought"))
+    member.brought = brought->to_number<std::uint64_t>(none);
   member.trouble = text(server, "trouble");
   return member;
 }

@@ -22,8 +22,9 @@ struct Member {
 
   // Only a leader knows these, of the others.
   std::optional<bool> answers;
-  std::uint64_t match = 0; ///< the last entry that it is known to have
-  std::string trouble;     ///< why it takes no entries; empty: it does, or nothing is known
+  std::uint64_t match = 0;   ///< the last entry that it is known to have
+  std::string trouble;       ///< why it takes no entries; empty: it does, or nothing is known
+  std::uint64_t brought = 0; ///< the end of the log that it had when this leader added it
 
   /// True also where nothing is known.
   [[nodiscard]] bool follows() const { return answers.value_or(true) && trouble.empty(); }

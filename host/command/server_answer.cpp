@@ -2,6 +2,7 @@
 
 #include "report.hpp"
 
+#include <filesystem>
 #include <optional>
 
 namespace switchyard::host {
@@ -14,6 +15,9 @@ using Show = std::function<ExitCode(const boost::json::object& answer)>;
 using Offline = std::function<ExitCode(const Config& config, const std::string& why)>;
 
 constexpr std::chrono::minutes kLongestStep{10};
+
+constexpr const char* kPastTheFile =
+    "no server was asked: one that runs is reached with --socket DATA_DIR/control.sock";
 
 ExitCode
 carry(const Target& target, const Asking& ask_it, const Show& show, const Offline& offline) {
@@ -28,7 +32,11 @@ carry(const Target& target, const Asking& ask_it, const Show& show, const Offlin
     } else { // the server may run on, and has to be reached
       broken = std::move(loaded.error());
       const auto host = load_host(target.config);
-      if (!host) return report(target.output, *broken);
+      if (!host) {
+        if (std::error_code none; std::filesystem::exists(target.config, none))
+          broken->problems.push_back({0, {}, kPastTheFile});
+        return report(target.output, *broken);
+      }
       socket = control_socket(*host);
     }
   }

@@ -13,8 +13,9 @@ boost::json::object followers_of(Node& node) {
   const auto followers = node.followers();
   if (!followers) return {{"error", "this server does not lead"}};
   boost::json::array all;
-  for (const auto& [id, match, answers, trouble] : *followers) {
-    boost::json::object follower{{"id", id}, {"match", match}, {"trouble", trouble}};
+  for (const auto& [id, match, answers, trouble, brought] : *followers) {
+    boost::json::object follower{
+        {"id", id}, {"match", match}, {"trouble", trouble}, {"brought", brought}};
     if (answers) follower["answers"] = *answers;
     all.push_back(std::move(follower));
   }

@@ -129,6 +129,7 @@ class ClusterCommand(unittest.TestCase):
             dead, live = (node for node in cluster.nodes if node is not leader)
             dead.kill()
             until(lambda: re.search(f"{dead.name} .* silent: ", self.on(leader, "peers")), "it is missed")
+            self.assertIn("is a member already and does not follow", self.on(leader, "add", dead.name, dead.address, expected=1))
             self.assertIn(f"who is missing: {dead.name}", self.on(leader, "remove", live.name, "--yes", expected=1))
             until(lambda: re.search(f"{live.name} .* follower", self.on(leader, "peers")), "the other one follows")
             self.on(leader, "remove", dead.name, "--yes")
@@ -153,6 +154,34 @@ class ClusterCommand(unittest.TestCase):
                     self.assertRegex(self.on(one, "add", name, address, expected=1), f"{why}.* has not been added")
                     self.assertEqual([server["id"] for server in self.peers(one)["servers"]], ["s1"])
             self.assertEqual(one.apply("set still 1"), "ok")
+
+    def test_who_has_the_log_of_another_cluster_gets_no_vote(self):
+        """Raft itself would take its entries for the leader's, as far as their terms are the same."""
+        with Cluster(self.directory, [Ours]) as here, Cluster(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-raft-")), [Ours] * 2) as there:
+            leader, stranger = here.leader(), there.nodes[1]
+            there.write("set only there")
+            there.settle()
+            there.nodes[0].kill()
+            del there.nodes[0]
+            stranger.stop()
+            stranger.start(heartbeat_timeout="1h", election_timeout="1h")  # so that its term stays
+            while int(leader.state()["term"]) < int(stranger.state()["term"]):
+                leader.stop()
+                here.start(leader)
+                here.leader()
+            self.assertRegex(self.on(leader, "add", stranger.name, stranger.address, expected=1), "it was not empty.* has not been added")
+            self.assertEqual([server["id"] for server in self.peers(leader)["servers"]], ["s1"])
+
+    def test_what_a_server_has_from_an_earlier_term_is_not_held_against_it(self):
+        with Cluster(self.directory, [Ours]) as cluster:
+            leader, joins = cluster.leader(), Ours("s2", self.directory)
+            cluster.nodes.append(joins)
+            cluster.start(joins)
+            self.on(leader, "add", joins.name, joins.address, "--nonvoter")
+            cluster.settle()
+            command("plugin", "swap", "raft", "--socket", leader.server.socket)  # the only voter is elected anew
+            joined = until(lambda: [server for server in self.peers(leader)["servers"] if server.get("match")], "it follows again")
+            self.assertEqual([server["brought"] for server in joined], [0])
 
     def test_no_swap_of_raft_lets_a_silent_one_through(self):
         one = Ours("s1", self.directory).start(swap={"pause": "10s"})

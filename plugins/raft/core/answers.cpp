@@ -112,6 +112,8 @@ void Core::peer_answered(const Outstanding& sent, const AnswerBody& answer, Time
   bool success = true;
   if (const auto* entries = std::get_if<AppendEntriesAnswer>(&answer)) {
     success = entries->success;
+    if (!peer.brought && !std::holds_alternative<Heartbeat>(sent.message))
+      peer.brought = entries->last_index;
     if (std::holds_alternative<Heartbeat>(sent.message)) {
       --peer.heartbeats_in_flight;
       if (std::exchange(peer.heartbeat_failures, 0) > 0) peer.retry_at = now;
@@ -122,6 +124,7 @@ void Core::peer_answered(const Outstanding& sent, const AnswerBody& answer, Time
     }
   } else if (const auto* snapshot = std::get_if<InstallSnapshotAnswer>(&answer)) {
     success = snapshot->success;
+    if (!peer.brought) peer.brought = 0; // its next answer would tell of this snapshot
     snapshot_sent(peer, sent, success, now);
   }
   if (success) peer.confirmed_round = std::max(peer.confirmed_round, sent.round);

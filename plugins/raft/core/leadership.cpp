@@ -21,6 +21,8 @@ void Core::become_leader(Time now) {
   start_index_ = log_.last_index() + 1;
   peers_.clear();
   sync_peers(now);
+  for (auto& [id, peer] : peers_)
+    peer.brought = 0; // what they have may be from an earlier leader
   lease_due_ = now + settings_.lease_timeout;
   set_leader(settings_.id, settings_.address);
   append_own(raftwire::EntryType::Noop, {}, {});

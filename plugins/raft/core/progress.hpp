@@ -3,6 +3,8 @@
 #include <plugins/raft/core/action.hpp>
 #include <plugins/raft/core/settings.hpp>
 
+#include <optional>
+
 namespace switchyard::raft {
 
 /// What a leader knows of one other server.
@@ -34,6 +36,10 @@ struct Progress {
   bool heard = false;
   std::string trouble; ///< why it has not taken the last entries or snapshot, for operators
   std::uint64_t confirmed_round = 0; ///< it accepted our leadership in a request of that round
+
+  /// Of one that this leader has added: where its log ended before it was sent anything. 0 of the
+  /// others; nothing until it has answered.
+  std::optional<std::uint64_t> brought;
 
   /// Not 0: no member any more; sent to until it has that entry.
   std::uint64_t leaving_at = 0;

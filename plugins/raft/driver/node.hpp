@@ -161,8 +161,9 @@ public:
     std::string id;
     std::uint64_t match; ///< the last entry that is durable there
     std::optional<bool>
-        answers;         ///< within a heartbeat_timeout; nothing: a voter has not had so long
-    std::string trouble; ///< as Progress
+        answers;           ///< within a heartbeat_timeout; nothing: a voter has not had so long
+    std::string trouble;   ///< as Progress
+    std::uint64_t brought; ///< as Progress; 0 until that is known
   };
 
   /// Nothing when this server does not lead.

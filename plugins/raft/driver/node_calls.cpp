@@ -145,7 +145,7 @@ std::optional<std::vector<Node::Follower>> Node::followers() {
     const bool votes = server != nullptr && server->voter();
     const bool known = peer.heard || !recent || !votes || !peer.trouble.empty();
     const auto answers = known ? std::optional{peer.heard && recent} : std::nullopt;
-    all.push_back({id, peer.match, answers, peer.trouble});
+    all.push_back({id, peer.match, answers, peer.trouble, peer.brought.value_or(0)});
   }
   return all;
 }
