@@ -76,19 +76,19 @@ template <class T, class Own = BesideHooks<T>>
 consteval void check_hooks() {
   static_assert(
       requires { &Own::check_config; } || requires { T::check_config(std::string_view{}); },
-      "check_config is public and static, and takes a std::string_view");
+      "check_config is public and static, and takes a std::string_view, or has another name");
   static_assert(
       requires { &Own::start; } || requires(T & self) { self.start(); },
-      "start is public and takes nothing");
+      "start is public and takes nothing, or has another name");
   static_assert(
       requires { &Own::activate; } || requires(T & self) { self.activate(); },
-      "activate is public and takes nothing");
+      "activate is public and takes nothing, or has another name");
   static_assert(
       requires { &Own::health; } || requires(T & self) { self.health(); },
-      "health is public and takes nothing");
+      "health is public and takes nothing, or has another name");
   static_assert(
       requires { &Own::stop; } || requires(T & self) { self.stop(); },
-      "stop is public and takes nothing");
+      "stop is public and takes nothing, or has another name");
 }
 
 } // namespace detail
@@ -115,7 +115,8 @@ consteval void check_hooks() {
 ///
 /// with the threads and meanings of sy_plugin. They report by throwing Failure; a sy_status that
 /// one returns in place of nothing counts as well. When serve_descriptor fails, the descriptor is
-/// still the host's, which closes it: take it last.
+/// still the host's, which closes it: take it last. No other member may be called check_config,
+/// start, activate, health or stop.
 template <class T>
 class Plugin {
 public:
