@@ -25,8 +25,8 @@ struct StuckLoop {
 
 /// Finds out which loops are stuck, by asking each for a turn. The first look after that
 /// counts as one interval, however late it is, so that a process that was stopped as a whole finds
-/// none. One thread, which is no loop's, and the one that ends plugins: it reads their names. Not
-/// after a loop has ended.
+/// none that was not behind already. One thread, which is no loop's, and the one that ends plugins:
+/// it reads their names. Not after a loop has ended.
 class LoopWatch {
 public:
   /// How often look() is called.
