@@ -350,12 +350,11 @@ ExitCode cluster_recover(const Target& target, const ClusterOrder& order) {
   ExitCode code = kDone;
   const std::string warning =
       "This makes this server the only member of its cluster. What had not reached it is lost, "
-      "even if it was acknowledged; what was not certain yet becomes so. If another server of the "
-      "old "
-      "cluster still runs, there are two clusters then. Choose the server whose log goes furthest "
-      "(\"last\" in \"switchyard cluster peers\") before anything is emptied, and stop the others. "
-      "Only once this one serves, empty them, start them with bootstrap = false, and add them to "
-      "it.";
+      "even if it was acknowledged; what was not certain yet becomes so. If another server of "
+      "the old cluster still runs, there are two clusters then. Choose the server whose log goes "
+      "furthest (\"last\" in \"switchyard cluster peers\") before anything is emptied, and stop "
+      "the others. Only once this one serves, empty them, start them with bootstrap = false, and "
+      "add them to it.";
   if (!meant(target.output, order.yes, warning, code)) return code;
   return carry_out(
       target, {{"command", "cluster.recover"}}, "this server is the only member of its cluster");
