@@ -2,7 +2,6 @@
 #include <proto/consul/truncated.hpp>
 
 #include <cmath>
-#include <limits>
 
 namespace switchyard::consul {
 namespace {

@@ -12,10 +12,6 @@ bool ends_call(const Header& header) noexcept {
          (header.type == FrameType::Data && header.flags != 0);
 }
 
-} // namespace
-
-namespace {
-
 /// The first `most` of `bytes`, which lose them.
 std::span<const std::byte> take(std::span<const std::byte>& bytes, std::size_t most) noexcept {
   const auto taken = bytes.first(std::min(most, bytes.size()));
