@@ -10,7 +10,7 @@ class Callers:
 
     def __init__(self, call, threads=4, pause=0.0):
         self.calls, self.errors, self.over = 0, [], threading.Event()
-        self.threads = [threading.Thread(target=self.run, args=(call, pause)) for _ in range(threads)]
+        self.threads = [threading.Thread(target=self.run, args=(call, pause), daemon=True) for _ in range(threads)]
         for thread in self.threads:
             thread.start()
 
@@ -26,7 +26,9 @@ class Callers:
         """What has failed."""
         self.over.set()
         for thread in self.threads:
-            thread.join()  # every wait of `wire` has a limit
+            thread.join(3 * wire.LIMIT)  # to connect, to write and to read
+            if thread.is_alive():
+                self.errors.append("a call does not end")
         return self.errors
 
 

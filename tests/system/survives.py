@@ -342,6 +342,16 @@ class Crashes(VersionCase):
         super().setUp()
         self.bad = self.directory / "swapped_crash_in_serve.so"
 
+    def quarantine(self):
+        """The server that starts after the bad version has crashed twice."""
+        self.write()
+        process = self.start()
+        self.swap(self.bad)
+        for _ in range(2):
+            self.crash(process)
+            process = self.start()
+        return process
+
     def test_twice_quarantine_what_was_swapped_in(self):
         self.write()
         process = self.start()
@@ -367,24 +377,14 @@ class Crashes(VersionCase):
         process.stop()
 
     def test_who_brings_the_same_bytes_again_is_told(self):
-        self.write()
-        process = self.start()
-        self.swap(self.bad)
-        for _ in range(2):
-            self.crash(process)
-            process = self.start()
+        process = self.quarantine()
         self.assertNotIn("quarantined", self.ask("plugin", "swap", "swapped", self.another("other.so"), "--dry-run"))
         for flags in (["--dry-run"], []):
             self.assertIn("was quarantined for crashing the server", self.ask("plugin", "swap", "swapped", self.bad, *flags))
         process.stop()
 
     def test_are_forgotten_when_the_file_holds_again(self):
-        self.write()
-        process = self.start()
-        self.swap(self.bad)
-        for _ in range(2):
-            self.crash(process)
-            process = self.start()
+        process = self.quarantine()
         self.assertIn("swapped (quarantine)", self.ask("status"))
         self.ask("reload")  # it names what serves
         self.assertNotIn("quarantine", self.ask("status"))
