@@ -651,8 +651,9 @@ std::optional<IsolatedStanding> Instance::isolated() const {
   return isolated->standing();
 }
 
-const sy_plugin& Instance::api() const noexcept {
-  return state_->plugin->table();
+ServedCode Instance::served() const noexcept {
+  const auto& s = *state_;
+  return {s.plugin->table(), s.plugin->instance(), s.verified->manifest, *s.services};
 }
 
 sy_instance* Instance::handle() const noexcept {

@@ -7,6 +7,7 @@
 #include <host/plugin/isolated_code.hpp>
 #include <host/plugin/manifest.hpp>
 #include <host/plugin/refusal.hpp>
+#include <host/plugin/served_code.hpp>
 #include <host/services/instance_services.hpp>
 
 #include <chrono>
@@ -231,7 +232,7 @@ public:
 
   /// What a loop calls, with a place from services().connection_opened(). Any thread, from the end
   /// of launch() until stop() begins; no loop may be in here any more then.
-  [[nodiscard]] const sy_plugin& api() const noexcept;
+  [[nodiscard]] ServedCode served() const noexcept;
   [[nodiscard]] sy_instance* handle() const noexcept;
   [[nodiscard]] InstanceServices& services() const noexcept;
 

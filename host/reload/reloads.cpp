@@ -423,9 +423,9 @@ Reloads::Reload::Fault Reloads::Reload::bring_up(Fresh& fresh) {
 
 /// It says that it is well, and answers in its protocols.
 OrRefusal<void> Reloads::Reload::prove(Instance& generation, Clock::duration paused) const {
-  auto done = prove_well(generation);
-  if (done) done = prove_answers(reloads_.around.plugins, next_.swap, generation, paused);
-  return done;
+  if (auto well = prove_well(generation); !well) return well;
+  return prove_answers(
+      reloads_.around.plugins, next_.swap, generation.served(), generation.generation(), paused);
 }
 
 Reloads::Reload::Fault Reloads::Reload::flip() {

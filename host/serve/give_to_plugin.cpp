@@ -12,10 +12,6 @@ namespace {
 
 using Taken = boost::system::result<void, CloseReason>;
 
-ServedCode code_of(const Instance& plugin) {
-  return {plugin.api(), plugin.handle(), *plugin.manifest(), plugin.services()};
-}
-
 /// The descriptor form: once it is taken the connection is known by its hang-up alone.
 Taken serve_descriptor(Connection& connection, std::uint32_t protocol, const ServedCode& code) {
   const BoundaryCrossed crossed{"serve_descriptor()", code.services.plugin.c_str()};
@@ -32,18 +28,18 @@ Taken serve_descriptor(Connection& connection, std::uint32_t protocol, const Ser
 }
 
 void serve_trial(
-    LoopStages& loop, FileDescriptor socket, std::uint32_t index, const Instance& plugin) {
-  auto place = take_own_place(plugin.services());
+    LoopStages& loop, FileDescriptor socket, std::uint32_t index, const ServedCode& plugin) {
+  auto place = take_own_place(plugin.services);
   if (!place) return;
   auto& connections = loop.connections;
   const auto made =
       Connection::open(connections, std::move(socket).release(), {}, connections.next_trial_id());
   if (!made) return;
   auto& connection = **made;
-  const auto& protocol = plugin.manifest()->protocols[index];
+  const auto& protocol = plugin.manifest.protocols[index];
   connection.route_to(std::move(place), protocol.name, protocol.tag ? *protocol.tag : -1);
   loop.on_trial = true;
-  const auto taken = serve_protocol(connection, index, code_of(plugin));
+  const auto taken = serve_protocol(connection, index, plugin);
   loop.on_trial = false;
   if (!taken) connection.close(taken.error());
 }
@@ -72,18 +68,17 @@ Taken give_to_plugin(
   // Its name lives in the manifest, which lives as long as a connection of the plugin.
   const auto& protocol = plugin.manifest()->protocols[index].name;
   connection.route_to(std::move(place), protocol, tag);
-  return serve_protocol(connection, index, code_of(plugin));
+  return serve_protocol(connection, index, plugin.served());
 }
 
 void give_trial(
-    LoopStages& loop, FileDescriptor socket, std::uint32_t protocol, const Instance& plugin) {
-  auto& services = plugin.services();
-  services.posts.fetch_add(1, std::memory_order_relaxed); // so that it is there when this runs
+    LoopStages& loop, FileDescriptor socket, std::uint32_t protocol, const ServedCode& plugin) {
+  plugin.services.posts.fetch_add(
+      1, std::memory_order_relaxed); // so that it is there when this runs
   boost::asio::post(
-      loop.loop.executor(),
-      [&loop, &plugin, &services, protocol, socket = std::move(socket)]() mutable {
+      loop.loop.executor(), [&loop, plugin, protocol, socket = std::move(socket)]() mutable {
         serve_trial(loop, std::move(socket), protocol, plugin);
-        services.ended(services.posts);
+        plugin.services.ended(plugin.services.posts);
       });
 }
 

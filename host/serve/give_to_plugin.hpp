@@ -1,9 +1,8 @@
 #pragma once
 
-#include <switchyard/plugin.h>
-
 #include <host/plugin/file_descriptor.hpp>
 #include <host/plugin/manifest.hpp>
+#include <host/plugin/served_code.hpp>
 #include <host/serve/stages.hpp>
 #include <host/services/instance_services.hpp>
 
@@ -12,14 +11,6 @@
 #include <cstdint>
 
 namespace switchyard::host {
-
-/// A plugin that runs in this process, as a loop calls it.
-struct ServedCode {
-  const sy_plugin& api;
-  sy_instance* instance;
-  const Manifest& manifest;
-  InstanceServices& services;
-};
 
 /// Gives `connection`, which has a place with the plugin, to `code` as one of its `protocol`-th
 /// protocol, in the way its manifest asks for. Without a value the connection is the plugin's;
@@ -36,6 +27,6 @@ serve_protocol(Connection& connection, std::uint32_t protocol, const ServedCode&
 /// `loop`, which may not have routes to it yet. It is in no count. Any thread; the plugin is not
 /// stopped before it has been given.
 void give_trial(
-    LoopStages& loop, FileDescriptor socket, std::uint32_t protocol, const Instance& plugin);
+    LoopStages& loop, FileDescriptor socket, std::uint32_t protocol, const ServedCode& plugin);
 
 } // namespace switchyard::host

@@ -284,7 +284,7 @@ std::optional<std::string> Server::follow(Prepared prepared) {
 }
 
 std::optional<std::string> Server::give_trial(
-    const Instance& plugin,
+    const ServedCode& plugin,
     std::uint32_t protocol,
     FileDescriptor socket,
     std::chrono::milliseconds limit) {

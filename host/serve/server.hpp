@@ -103,7 +103,7 @@ public:
   /// Gives `socket`, one end of a pair, to `plugin`, which may not serve yet, as a connection of
   /// its `protocol`-th protocol, on a loop that has a turn within `limit`; else a sentence.
   [[nodiscard]] std::optional<std::string> give_trial(
-      const Instance& plugin,
+      const ServedCode& plugin,
       std::uint32_t protocol,
       FileDescriptor socket,
       std::chrono::milliseconds limit);

@@ -14,9 +14,9 @@
 
 namespace switchyard::host {
 
-class Instance;
 class PluginSet;
 class SwapRecords;
+struct ServedCode;
 struct Services;
 
 /// What swaps need of the server; all of it outlives them.
@@ -40,7 +40,7 @@ struct SwapSurroundings {
   /// connection of its `protocol`-th protocol, on a loop. It counts as nobody's. A sentence when no
   /// loop has a turn within `limit`.
   std::function<std::optional<std::string>(
-      const Instance& plugin,
+      const ServedCode& plugin,
       std::uint32_t protocol,
       FileDescriptor socket,
       std::chrono::milliseconds limit)>

@@ -44,14 +44,13 @@ constexpr std::string_view word(OnSwap on_swap) {
 } // namespace
 
 OrRefusal<json::object> plan_swap(
+    const SwapSurroundings& around,
     Generations& plugin,
     const std::string& library,
-    bool with_canary,
-    const PluginSet& plugins,
-    const Services& services) {
+    bool with_canary) {
   auto& fresh = plugin.prepare(plugin.file(library));
   auto judged = fresh.verify();
-  if (judged) judged = may_follow(plugin, plugins, with_canary);
+  if (judged) judged = may_follow(plugin, around.plugins, with_canary);
   if (judged) judged = stays_registrar(plugin);
   if (judged) judged = try_out(fresh);
   const auto to = brief(fresh);
@@ -65,7 +64,7 @@ OrRefusal<json::object> plan_swap(
   json::array users;
   json::array registrations;
   if (const auto* manifest = serving.manifest(); manifest != nullptr) {
-    for (const auto& user : users_of(plugin, plugins)) {
+    for (const auto& user : users_of(plugin, around.plugins)) {
       users.emplace_back(json::object{
           {"plugin", user.plugin->name()},
           {"interface", user.interface},
@@ -73,7 +72,7 @@ OrRefusal<json::object> plan_swap(
           {"on_swap", word(user.on_swap)}});
     }
     for (const auto& provided : manifest->provides) {
-      for (const auto& each : services.journal.registered_with(provided.interface))
+      for (const auto& each : around.services.journal.registered_with(provided.interface))
         registrations.emplace_back(provided.interface + ' ' + each);
     }
   }
@@ -81,7 +80,7 @@ OrRefusal<json::object> plan_swap(
   plan["registrations"] = std::move(registrations);
   plan["connections"] =
       serving.state() == PluginState::Serving ? serving.services().connections.load() : 0;
-  const auto unloading = foresee_unloading(plugin, services.interfaces);
+  const auto unloading = foresee_unloading(plugin, around.services.interfaces);
   plan["unload"] = {
       {"expected", unloading.doubts.empty()},
       {"doubts", json::array(unloading.doubts.begin(), unloading.doubts.end())},

@@ -9,18 +9,16 @@
 namespace switchyard::host {
 
 class Generations;
-class PluginSet;
-struct Services;
+struct SwapSurroundings;
 
 /// What a swap of `plugin` to `library` would meet: the new version, who uses its interfaces, what
 /// is registered with them, its connections, whether its code can leave afterwards, and what has
-/// kept it in memory so far. Stages,
-/// verifies and tries the file, and leaves nothing behind. A refusal is what the swap would say.
+/// kept it in memory so far. Stages, verifies and tries the file, and leaves nothing behind. A
+/// refusal is what the swap would say.
 [[nodiscard]] OrRefusal<boost::json::object> plan_swap(
+    const SwapSurroundings& around,
     Generations& plugin,
     const std::string& library,
-    bool with_canary,
-    const PluginSet& plugins,
-    const Services& services);
+    bool with_canary);
 
 } // namespace switchyard::host

@@ -194,7 +194,12 @@ OrRefusal<void> Swaps::Swap::perform() {
   case SwapPhase::Activate: return begin_work(plugin_, exclusive_ ? &hand_over_ : nullptr);
   case SwapPhase::Health: return prove_well(*candidate);
   case SwapPhase::Answer:
-    return prove_answers(swaps_.around, swaps_.around.config.swap, *candidate, hand_over_.pause());
+    return prove_answers(
+        swaps_.around,
+        swaps_.around.config.swap,
+        candidate->served(),
+        generation_,
+        hand_over_.pause());
   case SwapPhase::Canary: return {}; // none was asked for
   case SwapPhase::Flip: return flip();
   default: BOOST_ASSERT(false); return {};
@@ -556,7 +561,7 @@ ControlReply Swaps::plan(const std::string& name, const std::string& library, bo
   if (!s.wanted) return failure(refuse(ServerEnds, name, {}).text);
   if (s.held) return failure(refuse(ReloadUnderWay, name, {}).text);
   if (plugin->candidate() != nullptr) return failure(refuse(SwapUnderWay, name, {}).text);
-  auto plan = plan_swap(*plugin, library, canary, s.around.plugins, s.around.services);
+  auto plan = plan_swap(s.around, *plugin, library, canary);
   if (!plan) return failure(plan.error().text);
   const auto refusal = s.no_swap_now(*plugin);
   (*plan)["not_now"] = refusal ? refusal->text : std::string{};

@@ -76,22 +76,26 @@ TrialResult result(TrialEnd end, const std::string& received) {
 }
 
 OrRefusal<void> judge(
-    const TrialResult& result, const Instance& fresh, const Protocol& spoken, milliseconds limit) {
+    const TrialResult& result,
+    const std::string& plugin,
+    std::uint32_t generation,
+    const Protocol& spoken,
+    milliseconds limit) {
   const auto& protocol = spoken.name;
   using enum RefusalCode;
-  const auto number = std::to_string(fresh.generation());
+  const auto number = std::to_string(generation);
   switch (result.end) {
   case TrialEnd::Answered: return {};
   case TrialEnd::Silent:
-    return refuse(TrialSilent, fresh.name(), {number, protocol, duration_text(limit)});
-  case TrialEnd::Closed: return refuse(TrialClosed, fresh.name(), {number, protocol});
+    return refuse(TrialSilent, plugin, {number, protocol, duration_text(limit)});
+  case TrialEnd::Closed: return refuse(TrialClosed, plugin, {number, protocol});
   case TrialEnd::Wrong: break;
   }
   const auto more = [](std::size_t size) { return size > kShown ? " …" : ""; };
   const std::string_view answer = spoken.trial->answer;
   return refuse(
       TrialWrong,
-      fresh.name(),
+      plugin,
       {number,
        protocol,
        std::to_string(result.size),
@@ -137,26 +141,28 @@ std::vector<std::string> trials_of(const Instance& plugin) {
 OrRefusal<void> prove_answers(
     const SwapSurroundings& around,
     const SwapConfig& limits,
-    const Instance& fresh,
+    const ServedCode& fresh,
+    std::uint32_t generation,
     Clock::duration paused) {
   auto limit = limits.trial_timeout;
   if (paused.count() != 0)
     limit = std::min(limit, std::chrono::ceil<milliseconds>(limits.pause - paused));
   if (limit.count() <= 0) return {}; // the flip refuses it for the pause
   const auto until = Clock::now() + limit;
-  const auto& protocols = fresh.manifest()->protocols;
+  const auto& name = fresh.services.plugin;
+  const auto& protocols = fresh.manifest.protocols;
   for (std::uint32_t index = 0; index < protocols.size(); ++index) {
     const auto& protocol = protocols[index];
     if (!protocol.trial) continue;
     std::array<int, 2> ends{-1, -1};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
-      return refuse(RefusalCode::TrialImpossible, fresh.name(), {protocol.name});
+      return refuse(RefusalCode::TrialImpossible, name, {protocol.name});
     const FileDescriptor here{ends[0]};
     const auto left = std::chrono::ceil<milliseconds>(until - Clock::now());
     if (const auto stuck = around.give_trial(fresh, index, FileDescriptor{ends[1]}, left))
-      return refuse(RefusalCode::LoopStuck, fresh.name(), {*stuck});
+      return refuse(RefusalCode::LoopStuck, name, {*stuck});
     const auto said = converse(here.get(), *protocol.trial, until);
-    if (auto judged = judge(said, fresh, protocol, limit); !judged) return judged;
+    if (auto judged = judge(said, name, generation, protocol, limit); !judged) return judged;
   }
   return {};
 }

@@ -4,6 +4,7 @@
 #include <host/swap/surroundings.hpp>
 
 #include <chrono>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -37,13 +38,14 @@ inline constexpr std::size_t kTrialReadMax = 65'536;
 /// The protocols of `plugin` whose manifest has a trial; empty before Verified.
 [[nodiscard]] std::vector<std::string> trials_of(const Instance& plugin);
 
-/// `fresh`, which is active and well, answers in each of them, on a connection that nobody but the
-/// host has; within swap.trial_timeout, and within what `paused` has left of swap.pause when it is
-/// not 0. Blocks the main thread for so long.
+/// `fresh`, that `generation`, which is active and well, answers in each of them, on a connection
+/// that nobody but the host has; within swap.trial_timeout, and within what `paused` has left of
+/// swap.pause when it is not 0. Blocks the main thread for so long.
 [[nodiscard]] OrRefusal<void> prove_answers(
     const SwapSurroundings& around,
     const SwapConfig& limits,
-    const Instance& fresh,
+    const ServedCode& fresh,
+    std::uint32_t generation,
     std::chrono::steady_clock::duration paused);
 
 } // namespace switchyard::host
