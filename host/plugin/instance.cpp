@@ -4,6 +4,7 @@
 #include <host/plugin/drain_end.hpp>
 #include <host/plugin/instance.hpp>
 #include <host/plugin/instance_interfaces.hpp>
+#include <host/plugin/keep_for_ever.hpp>
 #include <host/plugin/plugin_code.hpp>
 #include <host/plugin/probe.hpp>
 #include <host/plugin/rehearsal.hpp>
@@ -14,7 +15,6 @@
 #include <boost/assert.hpp>
 
 #include <array>
-#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -31,13 +31,6 @@ struct Remains {
   std::shared_ptr<DrainEnd> drain_end;
   sy_instance* instance;
 };
-
-void keep_for_ever(Remains remains) {
-  static auto& mutex = *new std::mutex;
-  static auto& all = *new std::vector<Remains>;
-  const std::lock_guard lock{mutex};
-  all.push_back(std::move(remains));
-}
 
 } // namespace
 
@@ -75,7 +68,8 @@ struct Instance::State {
   ~State() {
     if (!retained) return;
     auto* instance = plugin ? plugin->instance() : nullptr;
-    keep_for_ever({std::move(services), std::move(code), std::move(drain_end), instance});
+    keep_for_ever(std::make_shared<Remains>(
+        Remains{std::move(services), std::move(code), std::move(drain_end), instance}));
   }
 
   State(const State&) = delete;

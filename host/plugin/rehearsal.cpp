@@ -1,4 +1,5 @@
 #include <host/plugin/control_call.hpp>
+#include <host/plugin/keep_for_ever.hpp>
 #include <host/plugin/rehearsal.hpp>
 #include <host/services/instance_services.hpp>
 
@@ -14,20 +15,18 @@ struct Rehearsal {
       : limit{around.config.limits.control_timeout},
         services{around.trials, around.loops, plugin, {}} {}
 
-  /// On the thread of a call that was given up, once that returns.
-  ~Rehearsal() {
-    code.reset();
-    // What the end of its process has posted to the loops uses the services.
-    static_cast<void>(services.leftovers(std::chrono::steady_clock::now() + limit));
-  }
-
-  Rehearsal(const Rehearsal&) = delete;
-  Rehearsal& operator=(const Rehearsal&) = delete;
-
   const std::chrono::milliseconds limit;
   InstanceServices services;
   std::unique_ptr<IsolatedCode> code;
 };
+
+/// Ends its process. On the thread of a call that was given up, once that returns.
+void clear(Rehearsal* last) {
+  std::unique_ptr<Rehearsal> trial{last};
+  trial->code->api().destroy(trial->code->handle());
+  const auto left = trial->services.leftovers(std::chrono::steady_clock::now() + trial->limit);
+  if (!left.empty()) keep_for_ever(std::move(trial)); // a loop that is stuck may come for it
+}
 
 bool hangs(const OrRefusal<void>& call) {
   return !call && call.error().code == RefusalCode::CallHung;
@@ -38,7 +37,7 @@ bool hangs(const OrRefusal<void>& call) {
 OrRefusal<void> rehearse(const PluginEnvironment& around, StagedPlugin plugin, std::string config) {
   const auto name = plugin.name;
   const auto lacks_providers = !plugin.verified.manifest.requires_.empty();
-  const auto trial = std::make_shared<Rehearsal>(around, name);
+  const std::shared_ptr<Rehearsal> trial{new Rehearsal{around, name}, clear};
   plugin.trial = true;
   trial->code = around.isolate(std::move(plugin));
   const auto ask = [&](const char* function, auto body) {

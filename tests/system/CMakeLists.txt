@@ -33,7 +33,7 @@ switchyard_add_plugin(netrpc_next
 set_target_properties(netrpc_next PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${swapped})
 set(versions netrpc_next)
 foreach(version good crash_in_probe crash_in_init fail_in_init hang_in_init shout_in_init unwell turns_bad crash_in_serve crash_in_health hang_in_health recurses
-    hang_in_serve hang_in_destructor hang_in_drain leak_connections refuse_connections thread_local linger_on_loop deadlocks nice_in_probe nice_in_init)
+    hang_in_serve hang_in_destructor hang_in_drain leak_connections refuse_connections thread_local linger_on_loop deadlocks waits_at_gate nice_in_probe nice_in_init)
   switchyard_add_plugin(swapped_${version}
     SOURCES swapped/swapped.c MANIFEST swapped/manifest.json LINK switchyard_warnings)
   set_target_properties(swapped_${version} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${swapped})

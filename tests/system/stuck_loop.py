@@ -2,9 +2,11 @@
 """A plugin blocks a loop for good, or is not well: the operator is told which, and what else is asked for does not get the blame."""
 
 import os
+import pathlib
 import select
 import socket
 import subprocess
+import tempfile
 import unittest
 
 import wire
@@ -32,12 +34,14 @@ class StuckLoader(Swap):
 
 
 class StuckLoop(Swap):
+    swapped = "swapped_deadlocks"
+
     def settings(self, netrpc):
         return {
             "host": {"loops": self.loops},
             "limits": {"connections_per_client": 0, "control_timeout": "4s" if SANITIZED else "2s", "drain_timeout": "2s"},
             "swap": {"trial_timeout": "4s" if SANITIZED else "2s"},
-            "plugins": {"netrpc": {"library": version(netrpc)}, "swapped": {"library": version("swapped_deadlocks")}},
+            "plugins": {"netrpc": {"library": version(netrpc)}, "swapped": {"library": version(self.swapped)}},
         }
 
     def start(self, loops, **options):
@@ -106,6 +110,17 @@ class StuckLoop(Swap):
         self.start(loops=1)
         self.block_first_loop()
         self.assertRegex(self.reload(expected=1), "netrpc: cannot begin to serve: " + STUCK)
+
+    def test_one_that_comes_back_finds_what_a_rehearsal_has_left_for_it(self):
+        self.loops, self.swapped = 1, "swapped_waits_at_gate"
+        gate = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-"))) / "gate"
+        os.mkfifo(gate)
+        with Server(**self.settings("netrpc"), env=os.environ | {"GATE": str(gate)}) as self.server, wire.dial(self.server.address) as blocking:
+            wire.call(blocking, b"", b"waits_at_gate\n", bytes([SWAPPED]))
+            self.assertRegex(self.reload(expected=1), "loop 0 did nothing for")
+            gate.open("w").close()
+            with wire.dial(self.server.address) as connection:
+                wire.ping(connection, opening=bytes([wire.RPC]))
 
 
 class Unwell(Swap):

@@ -5,6 +5,7 @@
 
 #include <sys/resource.h>
 
+#include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -204,6 +205,9 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   (void)connection->api->try_write(connection, &says, 1, &written);
 #endif
   (void)says, (void)written;
+#if defined(WAITS_AT_GATE)
+  close(open(getenv("GATE"), O_RDONLY)); /* a FIFO: until somebody opens it for writing */
+#endif
 #if defined(LEAK_CONNECTIONS)
   only.last = connection;
 #elif !defined(NO_ANSWER)
