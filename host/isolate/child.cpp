@@ -179,9 +179,10 @@ private:
 
   sy_status init(sy_error& error) {
     const auto& [name, path, staged, sha256, generation, verified, trial] = request_.plugin;
-    // Only what the plugin dials needs them, and a trial dials nobody. The files may have moved
-    // since the configuration was read.
-    const auto* tls = config_->tls && !trial ? &*config_->tls : nullptr;
+    // Only what the plugin dials needs them, and it dials nobody before activate(). The files may
+    // have moved since the configuration was read.
+    const auto may_dial = !trial || verified.manifest.rehearse;
+    const auto* tls = config_->tls && may_dial ? &*config_->tls : nullptr;
     auto contexts = TlsContexts::load(tls, {});
     if (!contexts) {
       write_log(

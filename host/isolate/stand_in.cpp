@@ -424,7 +424,7 @@ void StandIn::restart() {
 
 /// From now on connections go to the process.
 void StandIn::serve_now() {
-  active_ = true;
+  active_ = !plugin_.trial;
   {
     const std::lock_guard lock{mutex_};
     standing_.serves = true;

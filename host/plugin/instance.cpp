@@ -368,11 +368,11 @@ OrRefusal<void> Instance::probe() {
   return {};
 }
 
-OrRefusal<void> Instance::rehearse() {
+OrRefusal<void> Instance::rehearse(const AnswerProof& prove_answers) {
   auto& s = *state_;
   BOOST_ASSERT(s.state == PluginState::Probed);
   if (!s.around.isolate || s.config.isolation == Isolation::Process) return {};
-  return s.or_end(host::rehearse(s.around, s.staged(), s.settings()));
+  return s.or_end(host::rehearse(s.around, s.staged(), s.settings(), prove_answers));
 }
 
 OrRefusal<void> Instance::launch() {

@@ -81,6 +81,9 @@ struct PluginOrigin {
   std::optional<PluginCopy> copy{}; ///< taken in the place of the file that `library` names
 };
 
+/// Speaks with a plugin that is active and well, in the protocols that have a Trial.
+using AnswerProof = std::function<OrRefusal<void>(const ServedCode& plugin)>;
+
 /// One generation of one plugin, from its file to the proof that it has gone. A step that fails
 /// leaves it Failed (and everything it had begun ended or retained) and never disturbs another
 /// plugin. The caller's one thread, except where it says any thread; the plugin's [control]
@@ -99,8 +102,8 @@ public:
   OrRefusal<void> probe();
 
   /// Probed → Probed: its init and start in a process that is ended again, so that what crashes
-  /// there does not crash here.
-  OrRefusal<void> rehearse();
+  /// there does not crash here; and, if its manifest allows it, all else up to `prove_answers`.
+  OrRefusal<void> rehearse(const AnswerProof& prove_answers);
 
   /// Probed → Serving: stand_by(), activate() and publish().
   OrRefusal<void> launch();

@@ -312,6 +312,9 @@ Manifest read(const Section& top) {
   });
   manifest.exclusive = top.flag("exclusive");
   top.one("state", [&](const Section& entry) { manifest.state = read_state(entry); });
+  manifest.rehearse = top.flag("rehearse");
+  if (manifest.rehearse && manifest.exclusive)
+    top.fail("rehearse", "is not for an exclusive plugin, of which only one instance is active");
   return manifest;
 }
 

@@ -85,6 +85,7 @@ struct Manifest {
   std::vector<RequiredInterface> requires_; ///< "requires" is a word of C++
   bool exclusive = false; ///< what it holds, a second instance cannot hold at the same time
   StateFormats state{};
+  bool rehearse = false; ///< it may be activated and spoken with in the process of its trial
 
   friend bool operator==(const Manifest&, const Manifest&) = default;
 };

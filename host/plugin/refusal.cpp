@@ -239,6 +239,11 @@ constexpr std::array kSentences{
         TrialWrong,
         "generation {} answered a trial connection of protocol {} with {} bytes that are not what "
         "its manifest promises: {}, where \"trial\" has the answer {}"},
+    Sentence{
+        TrialFatal,
+        "generation {} did not outlive its rehearsal: at a trial connection, or when it was "
+        "stopped, "
+        "its process ended: {}"},
     Sentence{NoCanary, "can have no canary, for {}: swap it without one"},
     Sentence{Unbound, "does not take what is registered with it: {}"},
     Sentence{

@@ -97,6 +97,7 @@ enum class RefusalCode : std::uint8_t {
   TrialSilent,
   TrialClosed,
   TrialWrong,
+  TrialFatal,
   NoCanary,
   Unbound,
   RegistrarDropped,

@@ -303,7 +303,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   }
   auto& generation = joins ? known->serving() : known->prepare({.config = wanted});
   auto judged = generation.verify();
-  if (judged && !changed) judged = try_out(generation);
+  if (judged && !changed) judged = try_out(reloads_.around.plugins, next_.swap, generation);
   if (!judged && !changed) { // nobody has asked for it: see why_it_stays()
     known->discard();
     warnings_.push_back(
@@ -377,7 +377,9 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
   for (const auto& fresh : fresh_) {
     if (fresh.tried) continue;
     steps_.push_back({"probed", fresh.name(), [this, &fresh] {
-                        return at(*fresh.wanted, try_out(*fresh.generation));
+                        return at(
+                            *fresh.wanted,
+                            try_out(reloads_.around.plugins, next_.swap, *fresh.generation));
                       }});
   }
   if (dry_run_) return std::nullopt;

@@ -4,6 +4,7 @@
 #include <host/swap/candidate.hpp>
 #include <host/swap/flip.hpp>
 #include <host/swap/hand_over.hpp>
+#include <host/swap/trial.hpp>
 
 #include <algorithm>
 #include <string>
@@ -39,9 +40,11 @@ OrRefusal<void> stays_registrar(const Generations& plugin) {
   return {};
 }
 
-OrRefusal<void> try_out(Instance& fresh) {
-  const auto probed = fresh.probe();
-  return probed ? fresh.rehearse() : probed;
+OrRefusal<void> try_out(const SwapSurroundings& around, const SwapConfig& limits, Instance& fresh) {
+  if (auto probed = fresh.probe(); !probed) return probed;
+  return fresh.rehearse([&](const ServedCode& code) {
+    return prove_answers(around, limits, code, fresh.generation(), {});
+  });
 }
 
 OrRefusal<void> begin_work(Generations& plugin, HandOver* hand_over) {

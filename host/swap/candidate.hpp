@@ -20,8 +20,9 @@ may_follow(const Generations& plugin, const PluginSet& plugins, bool with_canary
 [[nodiscard]] OrRefusal<void> stays_registrar(const Generations& plugin);
 
 /// `fresh`, which is verified, in processes that end again: whether it loads and takes its
-/// configuration, and whether it starts, as far as it can do that alone.
-[[nodiscard]] OrRefusal<void> try_out(Instance& fresh);
+/// configuration, and whether it starts, and perhaps answers, as far as it can do that alone.
+[[nodiscard]] OrRefusal<void>
+try_out(const SwapSurroundings& around, const SwapConfig& limits, Instance& fresh);
 
 /// The candidate of `plugin`, which has started, begins its work; an exclusive one by `hand_over`
 /// (else null). It has everything that others have registered, or is refused.

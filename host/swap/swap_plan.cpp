@@ -52,7 +52,7 @@ OrRefusal<json::object> plan_swap(
   auto judged = fresh.verify();
   if (judged) judged = may_follow(plugin, around.plugins, with_canary);
   if (judged) judged = stays_registrar(plugin);
-  if (judged) judged = try_out(fresh);
+  if (judged) judged = try_out(around, around.config.swap, fresh);
   const auto to = brief(fresh);
   const auto one_way = judged && HandOver::needed(plugin) && HandOver::one_way(plugin);
   plugin.discard();

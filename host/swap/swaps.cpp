@@ -189,7 +189,7 @@ OrRefusal<void> Swaps::Swap::perform() {
     exclusive_ = HandOver::needed(plugin_);
     return may_follow(plugin_, swaps_.around.plugins, canary_.has_value());
   }
-  case SwapPhase::Probe: return try_out(*candidate);
+  case SwapPhase::Probe: return try_out(swaps_.around, swaps_.around.config.swap, *candidate);
   case SwapPhase::Start: return candidate->stand_by();
   case SwapPhase::Activate: return begin_work(plugin_, exclusive_ ? &hand_over_ : nullptr);
   case SwapPhase::Health: return prove_well(*candidate);

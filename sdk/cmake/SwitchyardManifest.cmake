@@ -29,6 +29,7 @@ function(switchyard_manifest_header manifest header)
     license STRING ${line} "one line of text"
     contact STRING ${line} "one line of text"
     exclusive BOOLEAN "" "true or false"
+    rehearse BOOLEAN "" "true or false"
     state OBJECT "" "an object with version, reads and writes"
     protocols ARRAY "" "a list of protocols"
     provides ARRAY "" "a list of interfaces"
@@ -105,6 +106,11 @@ function(switchyard_manifest_header manifest header)
       list(APPEND ids ${named})
     endforeach()
   endforeach()
+  string(JSON exclusive ERROR_VARIABLE none GET "${json}" exclusive)
+  string(JSON rehearse ERROR_VARIABLE none GET "${json}" rehearse)
+  if(exclusive STREQUAL "ON" AND rehearse STREQUAL "ON")
+    message(FATAL_ERROR "${manifest}: rehearse: is not for an exclusive plugin, of which only one instance is active")
+  endif()
   string(JSON state ERROR_VARIABLE none GET "${json}" state)
   if(NOT none)
     _switchyard_check_members("${state}" "state."
@@ -121,7 +127,6 @@ function(switchyard_manifest_header manifest header)
         endif()
       endforeach()
     endforeach()
-    string(JSON exclusive ERROR_VARIABLE none GET "${json}" exclusive)
     if(NOT exclusive STREQUAL "ON")
       message(FATAL_ERROR "${manifest}: state: only a plugin with exclusive = true hands one over")
     endif()

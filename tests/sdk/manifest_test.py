@@ -65,6 +65,7 @@ REFUSED = [
      'requires[0].on_swap: must be "rebind", "restart", "drain_first" or "pin"'),
     ("state without a version", least(exclusive=True, state={"reads": [1]}), "state.version is missing: a whole number"),
     ("state of a plugin that is not exclusive", least(state={"version": 1}), "state: only a plugin with exclusive = true hands one over"),
+    ("a rehearsal of an exclusive plugin", least(exclusive=True, rehearse=True), "rehearse: is not for an exclusive plugin"),
     ("a format as a string", least(exclusive=True, state={"version": 1, "reads": ["1"]}), "state.reads: must be a list of whole numbers"),
     ("a format below 0", least(exclusive=True, state={"version": 1, "writes": [1, -1]}), "state.writes: must be a list of whole numbers"),
     ("provided twice", least(provides=[{"interface": "a.b/1"}] * 2), "provides[1].interface: a.b/1 is there twice"),
@@ -78,7 +79,7 @@ REFUSED = [
 TAKEN = [
     ("the least", least()),
     ("everything", least(
-        abi="0.9", description='"quotes", \\ ; [brackets] ${NAME} @NAME@ ??= \u00fc', license="MPL-2.0", contact="a@b.c",
+        abi="0.9", description='"quotes", \\ ; [brackets] ${NAME} @NAME@ ??= \u00fc', license="MPL-2.0", contact="a@b.c", rehearse=True,
         protocols=[{"name": "a", "tag": 0, "alpn": "a/b"}, {"name": "a.b-c", "tag": 255, "mode": "descriptor", "trial": {"send": "00ff", "answer": "0a"}}],
         provides=[{"interface": "com.example.clock/1", "minor": 2, "registrar": True}],
         requires=[{"interface": "com.example.time/2", "min_minor": 1, "optional": False}])),

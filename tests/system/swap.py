@@ -16,7 +16,7 @@ import unittest
 import wire
 from callers import Callers
 from process import settles
-from server import PLUGINS, SANITIZED, SOAK, Server, command
+from server import PLUGINS, SANITIZED, SOAK, Server, command, configuration
 from swap_load import Load
 
 VERSIONS = pathlib.Path(os.environ.get("SWITCHYARD_SWAPPED", PLUGINS.parent.parent / "tests/system/swapped")).resolve()
@@ -339,6 +339,48 @@ class LastOnItsLoop(Swap):
             with wire.dial(server.address) as connection:
                 wire.send(connection, bytes([SWAPPED]))
                 self.assertEqual(wire.read_to_end(connection), b"good\n")
+
+
+class Rehearsal(Swap):
+    """Versions whose manifest says `rehearse`. Without that, each of the bad ones ends the server or blocks a loop of it."""
+
+    OUTLIVE = r"generation \d+ did not outlive its rehearsal: at a trial connection, or when it was stopped, its process ended: "
+    BAD = {
+        "crash_in_activate": r"a trial of activate\(\) failed: its process ended in activate\(\) by signal 9",
+        "crash_in_first_health": r"a trial of health\(\) failed: its process ended in health\(\) by signal 9",
+        "crash_in_serve": OUTLIVE + r"(signal \d+|exit code [1-9])",  # a sanitizer may make an exit of it
+        "crash_in_stop": OUTLIVE + "signal 9",
+        "hang_in_serve": r"generation \d+ did not answer a trial connection of protocol test.swapped within \d s",
+    }
+
+    def settings(self, name):
+        limit = "4s" if SANITIZED else "2s"
+        return {"swap": {"window": "0s", "trial_timeout": limit}, "limits": {"control_timeout": limit}, "plugins": {"swapped": {"library": version(name)}}}
+
+    def test_what_would_end_the_server_ends_a_process_of_its_own(self):
+        with Server(**self.settings("swapped_good")) as server:
+            descriptors = server.descriptors_at_rest()
+            callers = Asking(server.address)
+            self.addCleanup(callers.end)
+            for name, sentence in self.BAD.items():
+                with self.subTest(name):
+                    self.assertRegex(self.refused(server, "swapped", version(f"rehearsed_{name}")), sentence)
+                    self.assertRegex(command("plugin", "why", "swapped", "--socket", server.socket), rf"last swap +failed: plugin swapped: {sentence}")
+            self.swap(server, "swapped", version("rehearsed_good"))
+            self.assertEqual(callers.end(), [])
+            self.alone(server, "swapped")
+            self.assertEqual(server.status()["stuck_loops"], [])
+            settles(lambda: server.descriptors() == descriptors)
+            self.assertEqual(server.descriptors(), descriptors)
+
+    def test_a_plan_and_a_reload_find_it_too(self):
+        with Server(**self.settings("swapped_good")) as server:
+            bad = "rehearsed_crash_in_serve"
+            self.assertRegex(command("plugin", "swap", "swapped", version(bad), "--dry-run", "--socket", server.socket, expected=1), self.OUTLIVE)
+            server.file.write_text(configuration(server.file.parent, **self.settings(bad)))
+            self.assertRegex(command("reload", "--socket", server.socket, expected=1), self.OUTLIVE)
+            with wire.dial(server.address) as connection:
+                wire.call(connection, b"", b"good\n", bytes([SWAPPED]))
 
 
 class EverySecondVersionBad(Swap):

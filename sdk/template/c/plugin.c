@@ -41,7 +41,8 @@ static sy_status start(sy_instance* instance, sy_error* error) {
   return SY_OK;
 }
 
-/* Begin work of your own: dial, take what is exclusive. */
+/* Begin work of your own: dial, take what is exclusive. While manifest.json says "rehearse", a swap
+ * calls it in a trial process first. */
 static sy_status activate(sy_instance* instance, sy_error* error) {
   (void)instance, (void)error;
   return SY_OK;

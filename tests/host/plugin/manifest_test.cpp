@@ -130,6 +130,9 @@ TEST(Manifest, NamesThePlaceOfWhatIsWrong) {
        "requires[0].on_swap: \"ignore\" is none of \"rebind\", \"restart\", \"drain_first\" and "
        "\"pin\""},
       {with(R"("exclusive":1)"), "exclusive: is not true or false"},
+      {with(R"("rehearse":"yes")"), "rehearse: is not true or false"},
+      {with(R"("exclusive":true,"rehearse":true)"),
+       "rehearse: is not for an exclusive plugin, of which only one instance is active"},
       {with(R"("state":[])"), "state: is not an object"},
       {with(R"("state":{"version":-1})"), "state.version: -1 is not in 0 to 4294967295"},
       {with(R"("state":{"reads":3})"), "state.reads: is not an array"},

@@ -101,8 +101,24 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
   return SY_OK;
 }
 
-static sy_status nothing(sy_instance* instance, sy_error* error) {
+static sy_status start(sy_instance* instance, sy_error* error) {
   (void)instance, (void)error;
+  return SY_OK;
+}
+
+static sy_status activate(sy_instance* instance, sy_error* error) {
+  (void)instance, (void)error;
+#if defined(CRASH_IN_ACTIVATE)
+  raise(SIGKILL);
+#endif
+  return SY_OK;
+}
+
+static sy_status stop(sy_instance* instance, sy_error* error) {
+  (void)instance, (void)error;
+#if defined(CRASH_IN_STOP)
+  raise(SIGKILL);
+#endif
   return SY_OK;
 }
 
@@ -223,6 +239,8 @@ static sy_status health(sy_instance* instance, sy_error* error) {
 #elif defined(HANG_IN_HEALTH)
   for (;;)
     pause();
+#elif defined(CRASH_IN_FIRST_HEALTH)
+  raise(SIGKILL);
 #elif defined(CRASH_IN_HEALTH)
   if (atomic_fetch_add(&instance->checks, 1) >= 3) __builtin_trap(); /* after the flip */
 #elif defined(UNWELL_AFTER)
@@ -273,12 +291,12 @@ const sy_plugin switchyard_plugin_v0 = {
     .manifest = SY_MANIFEST_JSON,
     .check_config = check_config,
     .init = init,
-    .start = nothing,
-    .activate = nothing,
+    .start = start,
+    .activate = activate,
     .serve = serve,
     .health = health,
     .drain = drain,
     .abort_all = abort_all,
-    .stop = nothing,
+    .stop = stop,
     .destroy = destroy,
 };

@@ -91,7 +91,8 @@ unsafe extern "C" fn start(_instance: *mut Instance, _error: *mut Error) -> Stat
     abi::OK
 }
 
-/// Begin work of your own: dial, take what is exclusive.
+/// Begin work of your own: dial, take what is exclusive. While manifest.json says "rehearse", a swap
+/// calls it in a trial process first.
 unsafe extern "C" fn activate(_instance: *mut Instance, _error: *mut Error) -> Status {
     abi::OK
 }
