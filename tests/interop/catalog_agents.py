@@ -24,9 +24,7 @@ class Agents(unittest.TestCase):
         self.addCleanup(self.speaker.close)
 
     def ask(self, method, body):
-        error, answer = self.speaker.call(method, pack(HERE | body))
-        self.assertEqual(error, "")
-        return answer
+        return self.speaker.ask(method, HERE | body)
 
     def register(self, machine, **more):
         self.ask("Catalog.Register", {"ID": machine, "Node": "n1", "Address": "10.0.0.1"} | more)

@@ -69,14 +69,13 @@ class Services(unittest.TestCase):
         ]
         self.server = self.enterContext(Server(listeners=listeners, plugins=plugins))
         self.speaker = Speaker(self.server.address)
-        self.addCleanup(lambda: self.speaker.connection and self.speaker.connection.socket.close())
+        self.addCleanup(self.speaker.close)
         near = self.enterContext(tagged(self.server.address, wire.GRPC))
         self.internal = self.enterContext(grpc.insecure_channel(text(near)))
         self.external = self.enterContext(grpc.insecure_channel(text(self.server.addresses["external"])))
 
     def write(self, method, **fields):
-        error, _ = self.speaker.call(method, pack(CHANGE | fields))
-        self.assertEqual(error, "")
+        self.speaker.ask(method, CHANGE | fields)
 
     def register(self, node="n1", instance="web1", status="passing", name="web", **service):
         check = {"Node": node, "CheckID": f"of-{instance}", "Name": "answers", "Status": status, "ServiceID": instance}

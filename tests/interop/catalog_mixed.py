@@ -55,14 +55,11 @@ class Member:
 
     def __init__(self, name, identity, process):
         self.name, self.id, self.process = name, identity, process
-        self.speaker = Speaker(process.address)
+        self.speaker = Speaker(process.address, resends=True)  # it hangs up behind what it cannot decode
 
     def call(self, method, body):
         """The answer; an error is an AssertionError."""
-        error, answer = self.speaker.call(method, pack(body))
-        if error:
-            raise AssertionError(f"{method} of {self.name}: {error}")
-        return dialogues.opened(method, answer)
+        return dialogues.opened(method, self.speaker.ask(method, body))
 
     def stale(self, method, **more):
         return self.call(method, READ | {"AllowStale": True} | more)

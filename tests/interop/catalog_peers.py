@@ -24,16 +24,11 @@ class Peers(unittest.TestCase):
         scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="sy-peers-"))
         self.server = self.enterContext(rpc_replay.ours(scratch))
         self.speaker = Speaker(self.server.address)
-        self.addCleanup(lambda: self.speaker.connection and self.speaker.connection.socket.close())
-
-    def ask(self, method, body):
-        error, answer = self.speaker.call(method, pack(body))
-        self.assertEqual(error, "")
-        return answer
+        self.addCleanup(self.speaker.close)
 
     def register(self, port, **peer):
         service = {"ID": "web1", "Service": "web", "Port": port}
-        self.ask("Catalog.Register", {"Datacenter": "dc1", "Node": "n1", "Address": "10.0.0.1", "Service": service} | peer)
+        self.speaker.ask("Catalog.Register", {"Datacenter": "dc1", "Node": "n1", "Address": "10.0.0.1", "Service": service} | peer)
 
     def ports(self, answer):
         return [(each["Service"]["Port"], each["Service"].get("PeerName"), each["Node"].get("PeerName")) for each in answer["Nodes"] or []]
@@ -41,11 +36,11 @@ class Peers(unittest.TestCase):
     def test_what_was_imported_is_apart(self):
         self.register(80)
         self.register(81, PeerName="east")
-        here = self.ask("Health.ServiceNodes", HEALTH)
+        here = self.speaker.ask("Health.ServiceNodes", HEALTH)
         self.assertEqual(self.ports(here), [(80, None, None)])  # without the field, as agents of Consul 1.8 know it
-        east = self.ask("Health.ServiceNodes", HEALTH | {"PeerName": "east"})
+        east = self.speaker.ask("Health.ServiceNodes", HEALTH | {"PeerName": "east"})
         self.assertEqual(self.ports(east), [(81, b"east", b"east")])
-        self.assertEqual(self.ask("Health.ServiceNodes", HEALTH | {"PeerName": "west"})["Nodes"], None)
+        self.assertEqual(self.speaker.ask("Health.ServiceNodes", HEALTH | {"PeerName": "west"})["Nodes"], None)
 
         waiting = Connection(self.server.address)
         self.addCleanup(waiting.socket.close)
@@ -55,9 +50,9 @@ class Peers(unittest.TestCase):
         error, changed = waiting.receive()
         self.assertEqual((error, self.ports(changed)), ("", [(83, b"east", b"east")]))
 
-        self.ask("Catalog.Deregister", {"Datacenter": "dc1", "Node": "n1", "PeerName": "east"})
-        self.assertEqual(self.ask("Catalog.ListNodes", OPTIONS | {"Datacenter": "dc1", "PeerName": "east"})["Nodes"], None)
-        self.assertEqual(self.ports(self.ask("Health.ServiceNodes", HEALTH)), [(82, None, None)])
+        self.speaker.ask("Catalog.Deregister", {"Datacenter": "dc1", "Node": "n1", "PeerName": "east"})
+        self.assertEqual(self.speaker.ask("Catalog.ListNodes", OPTIONS | {"Datacenter": "dc1", "PeerName": "east"})["Nodes"], None)
+        self.assertEqual(self.ports(self.speaker.ask("Health.ServiceNodes", HEALTH)), [(82, None, None)])
 
     def export(self, service, **consumer):
         """What is said to an entry that exports one service."""
@@ -68,7 +63,7 @@ class Peers(unittest.TestCase):
     def test_an_entry_says_what_is_exported(self):
         self.assertEqual(self.export("web", Peer="east"), "")
         self.assertEqual(self.export("", Peer="west"), "Services[0]: service name cannot be empty")
-        answer = self.ask("ConfigEntry.Get", OPTIONS | {"Datacenter": "dc1", "Kind": "exported-services", "Name": "default"})
+        answer = self.speaker.ask("ConfigEntry.Get", OPTIONS | {"Datacenter": "dc1", "Kind": "exported-services", "Name": "default"})
         kind, entry, _ = objects(answer)
         [service] = entry["Services"]
         self.assertEqual((kind, service["Name"], [each["Peer"] for each in service["Consumers"]]), (b"exported-services", b"web", [b"east"]))

@@ -25,26 +25,18 @@ class Sessions(Clustered):
         (self.member,) = self.cluster(1)
         self.speaker = Speaker(self.member.server.address)
         self.addCleanup(self.speaker.close)
-        until(self.leads, "a leader")
-        self.ask("Catalog.Register", HERE | {"Node": "n1", "Address": "10.0.0.1"})
-
-    def leads(self):
-        return not self.speaker.call("Operator.AutopilotGetConfiguration", b"\x80")[0]
-
-    def ask(self, method, body):
-        error, answer = self.speaker.call(method, pack(body))
-        self.assertEqual(error, "")
-        return answer
+        until(self.speaker.is_led, "a leader")
+        self.speaker.ask("Catalog.Register", HERE | {"Node": "n1", "Address": "10.0.0.1"})
 
     def session(self, **more):
-        return self.ask("Session.Apply", HERE | {"Op": "create", "Session": {"Node": "n1", **more}}).decode()
+        return self.speaker.ask("Session.Apply", HERE | {"Op": "create", "Session": {"Node": "n1", **more}}).decode()
 
     def lock(self, session, key="leader"):
         entry = {"Key": key, "Value": b"me", "Session": session}
-        return self.ask("KVS.Apply", HERE | {"Op": "lock", "DirEnt": entry})
+        return self.speaker.ask("KVS.Apply", HERE | {"Op": "lock", "DirEnt": entry})
 
     def holder(self, key="leader"):
-        entries = self.ask("KVS.Get", OPTIONS | HERE | {"Key": key})["Entries"]
+        entries = self.speaker.ask("KVS.Get", OPTIONS | HERE | {"Key": key})["Entries"]
         return entries and entries[0].get("Session", b"").decode()
 
     def test_a_session_outlives_a_restart(self):
@@ -53,23 +45,23 @@ class Sessions(Clustered):
         self.speaker.close()
         self.member.server.stop()
         self.member.start()
-        until(self.leads, "a leader again")
+        until(self.speaker.is_led, "a leader again")
         self.assertEqual(self.holder().lower(), session)
-        self.assertEqual(len(self.ask("Session.List", OPTIONS | HERE)["Sessions"]), 1)
+        self.assertEqual(len(self.speaker.ask("Session.List", OPTIONS | HERE)["Sessions"]), 1)
 
     def test_a_lock_delay_outlives_a_swap_and_a_restart(self):
         first = self.session(LockDelay=60 * SECOND)
         self.assertTrue(self.lock(first))
-        self.ask("Session.Apply", HERE | {"Op": "destroy", "Session": {"ID": first}})
+        self.speaker.ask("Session.Apply", HERE | {"Op": "destroy", "Session": {"ID": first}})
         second = self.session()
         self.assertFalse(self.lock(second))
         command("plugin", "swap", "catalog", "--socket", self.member.server.socket)
-        until(self.leads, "the next version")
+        until(self.speaker.is_led, "the next version")
         self.assertFalse(self.lock(second))
         self.speaker.close()
         self.member.server.stop()
         self.member.start()
-        until(self.leads, "a leader again")
+        until(self.speaker.is_led, "a leader again")
         self.assertFalse(self.lock(second))
         self.assertTrue(self.lock(second, "another"))
 

@@ -51,7 +51,7 @@ class Recorder:
     """Asks a real Consul and writes down what is said."""
 
     def __init__(self, name, server):
-        self.speaker = Speaker(server.address)
+        self.speaker = Speaker(server.address, resends=True)
         self.lines = []
         runpy.run_path(str(HERE / f"dialogues/{name}.py"))["play"](self.call)
         VECTORS.mkdir(exist_ok=True)
@@ -71,8 +71,8 @@ class Replay(rpc_replay.Replay):
 
     def __init__(self, name, address):
         super().__init__(address)
-        self.speaker = Speaker(address)
-        stage.until(lambda: not self.speaker.call("Operator.AutopilotGetConfiguration", b"\x80")[0], "the leader has begun to lead")
+        self.speaker = Speaker(address, resends=True)  # it hangs up behind what it cannot decode
+        stage.until(self.speaker.is_led, "the leader has begun to lead")
         lines = (VECTORS / f"{name}.txt").read_text().splitlines()
         for number, line in enumerate(lines, 1):
             method, sent, error, said = line.split("\t")

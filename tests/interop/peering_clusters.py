@@ -44,7 +44,7 @@ class Member:
     def __init__(self, directory, founder, founders, external, dialled, tls, patience, env):
         self.name, self.at, self.directory = founder["node"], founder["address"], directory
         self.external, self.tls, self.env = external, tls, env
-        self.speaker = Speaker(place(self.at))
+        self.speaker = Speaker(place(self.at), resends=True)  # it may have been started again
         plugins = stage.Ours.plugins(founder, founders, directory / self.name)
         plugins["raft"]["config"] |= dict.fromkeys(("heartbeat_timeout", "election_timeout", "lease_timeout"), patience)
         self.plugins = plugins | {

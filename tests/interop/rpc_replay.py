@@ -21,7 +21,7 @@ import stage  # first: it says where the others are
 import consul
 from process import Process
 from server import Server
-from speaker import Connection, decode, objects, pack
+from speaker import Connection, Speaker, decode, objects, pack
 import wire
 
 RPC = pathlib.Path(__file__).resolve().parents[1] / "vectors/consul-1.8.7/rpc"
@@ -191,12 +191,6 @@ def ours(directory, name="s1", ip=stage.IP, **catalog):
     return Server(listeners=[{"name": "server", "address": founder["address"]}], plugins=plugins)
 
 
-def leads(address):
-    connection = Connection(address)
-    connection.send(wire.request(1, "Operator.AutopilotGetConfiguration", b"\x80"))
-    return not connection.receive()[0]
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--reference", action="store_true", help="a real Consul server")
@@ -215,7 +209,8 @@ def main():
             running.callback(gossip.kill)
             gossip.wait_for_line("^ready$")
             server = running.enter_context(ours(directory, SERVER_ID, SERVER, serf_health="none", gossip_rpc_port=events))
-            stage.until(lambda: leads(server.address), "the leader has begun to lead")
+            with contextlib.closing(Speaker(server.address)) as speaker:
+                stage.until(speaker.is_led, "the leader has begun to lead")
             node_of_the_server(server.address)
         node_of_the_agent(server.address)
         replay = Replay(server.address)

@@ -119,10 +119,10 @@ class Connection:
 
 
 class Speaker:
-    """Calls one server over tag 0, and connects again after a call for which it has hung up."""
+    """Calls one server over tag 0. A call that finds the connection closed raises, unless it `resends` once; the next connects again."""
 
-    def __init__(self, address):
-        self.address = address
+    def __init__(self, address, resends=False):
+        self.address, self.resends = address, resends
         self.connection = None
 
     def call(self, method, body):
@@ -134,10 +134,21 @@ class Speaker:
                 self.connection.send(wire.request(1, method, body))
                 return self.connection.receive()
             except (wire.Closed, ConnectionError):
-                self.connection = None
-                if attempt:
+                self.close()
+                if attempt or not self.resends:
                     raise
         raise AssertionError
+
+    def ask(self, method, request):
+        """The answer to an object; an error is an AssertionError."""
+        error, answer = self.call(method, pack(request))
+        if error:
+            raise AssertionError(f"{method} of {self.address}: {error}")
+        return answer
+
+    def is_led(self):
+        """Whether a leader has begun its work."""
+        return not self.call("Operator.AutopilotGetConfiguration", b"\x80")[0]
 
     def close(self):
         if self.connection:
