@@ -1,6 +1,7 @@
 """What every group of cases has: the stage that they are played on, and what they ask of an answer."""
 
 import re
+import signal
 import unittest
 import uuid
 
@@ -36,6 +37,16 @@ class Case(unittest.TestCase):
             self.assertEqual(answer.json, body)
         return answer
 
+    def get(self, path, **query):
+        return self.assert_done(self.agent.get(path, **query)).json
+
+    def set_key(self, key, value="", **query):
+        self.assert_done(self.agent.put(f"/v1/kv/{key}", value, **query), True)
+
+    def entry(self, key):
+        [entry] = self.get(f"/v1/kv/{key}")
+        return entry
+
     def assert_refused(self, answer, status, text):
         """The error text of the server, behind one prefix for the agent, and one more if a follower has asked the leader."""
         self.assertEqual(answer.status, status, answer)
@@ -59,6 +70,18 @@ class Case(unittest.TestCase):
         ran = self.agent.run(*words, **options)
         self.assertEqual(ran.code, code, ran)
         return ran.out if code == 0 else ran.error
+
+    def running(self, *words):
+        """`consul WORDS`, which ends with the case at the latest, as do its children: they hold its output."""
+        process = self.agent.start(*words)
+
+        def end():
+            if process.child.poll() is None:
+                process.signal(signal.SIGTERM)  # which it passes on
+                process.wait()
+
+        self.addCleanup(end)
+        return process
 
     def keeps(self, read, do):
         """Says that `read()`, an index, is the same after `do()`."""

@@ -18,9 +18,6 @@ class Catalog(Case):
     def register(self, **fields):
         self.assert_done(self.agent.put("/v1/catalog/register", fields), True)
 
-    def get(self, path, **query):
-        return self.assert_done(self.agent.get(path, **query)).json
-
     def test_node(self):
         [node] = self.get("/v1/catalog/nodes", **{"node-meta": f"k:{self.node}"})
         self.assertEqual(self.without(node, "CreateIndex", "ModifyIndex"), {
@@ -78,10 +75,6 @@ class Catalog(Case):
             self.agent.get("/v1/catalog/nodes", filter="Nope == x"), 500,
             'Failed to create boolean expression evaluator: Selector "Nope" is not valid',
         )  # fmt: skip
-
-    def test_near_sorts_unknown_nodes_last(self):
-        nodes = [node["Node"] for node in self.get("/v1/catalog/nodes", near="_agent")]
-        self.assertIn(self.node, nodes)
 
     def test_a_registration_that_changes_nothing_moves_no_index(self):
         def index():

@@ -1,13 +1,14 @@
 """Clients of an agent that write down what they see of keys, for as long as servers fail."""
 
 import base64
+import http.client
 import math
 import random
 import sys
 import threading
 import time
 
-from stage import LIMIT, ROOT, Answer, until
+from stage import ROOT, Answer, Waiting, until
 
 sys.path.insert(0, str(ROOT / "tests/interop"))
 
@@ -20,12 +21,11 @@ NOT_DONE = ("No cluster leader", "No known Consul servers", "connection refused"
 ONCE = "once/"  # what keys begin with that are written once
 
 
-class Client(threading.Thread):
+class Client:
     """Does one thing after the other, and writes down what it saw."""
 
     def __init__(self, load, seed):
-        super().__init__(daemon=True)
-        self.load, self.chance = load, random.Random(seed)
+        self.load, self.name, self.chance = load, f"client{seed}", random.Random(seed)
         self.seen = {}  # key: the value that it had, and its index
         self.history = []  # (key, Operation)
         self.wrote = 0.0  # when the last write was begun that is acknowledged
@@ -70,7 +70,7 @@ class Client(threading.Thread):
         """The answer, "refused" when it has certainly not happened, None when nobody knows."""
         try:
             answer = self.load.agent.call(method, f"/v1/kv/{self.load.root}/{key}", body, limit=PATIENCE, **query)
-        except OSError:
+        except (OSError, http.client.HTTPException):
             return None
         if answer.status != 500:
             return answer
@@ -87,14 +87,13 @@ class Load:
         self.clients = [Client(self, number) for number in range(CLIENTS)]
 
     def __enter__(self):
-        for client in self.clients:
-            client.start()
+        self.running = [Waiting(client.run) for client in self.clients]
         return self
 
     def __exit__(self, kind, error, trace):
         self.over.set()
-        for client in self.clients:
-            client.join(LIMIT)
+        for client in self.running:
+            client.answer()  # or what it has died of
 
     def goes_on(self, seconds=0.0):
         """Waits until a write is acknowledged that was begun so many seconds from now."""

@@ -31,6 +31,15 @@ class Coordinates(Case):
         names = [node["Node"] for node in self.agent.get("/v1/catalog/nodes", near=first).json]
         self.assertEqual([name for name in names if name in (first, far, close)], [first, close, far])
 
+    def test_near_sorts_nodes_without_a_place_last(self):
+        (placed, _), nowhere = self.place(0.1), self.unique("a")  # the first by its name
+        self.assert_done(self.agent.put("/v1/catalog/register", {"Node": nowhere, "Address": "127.0.0.8"}), True)
+        self.addCleanup(self.agent.put, "/v1/catalog/deregister", {"Node": nowhere})
+        until(lambda: self.of(NODE), "the agent is placed")
+        for near in placed, "_agent":
+            names = [node["Node"] for node in self.agent.get("/v1/catalog/nodes", near=near).json]
+            self.assertEqual([name for name in names if name in (placed, nowhere)], [placed, nowhere])
+
     def test_the_agent_sends_its_own(self):
         [entry] = until(lambda: self.of(NODE), "it is there")
         self.assertTrue(len(entry["Coord"]["Vec"]) == 8 and all(map(math.isfinite, entry["Coord"]["Vec"])))

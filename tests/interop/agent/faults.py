@@ -69,11 +69,13 @@ class Cluster:
         """Has the agent ask another server: it leaves one that has answered with an error.
 
         One that it asks while it stands still it leaves when the gossip says so, after 5 s or more."""
-        asked = None
-        while asked != self.addresses[which]:
+
+        def asks_it():
             begin = len(self.agent.process.lines)
             self.agent.put("/v1/session/create", {"NodeChecks": ["nope"]})
-            asked = self.agent.process.wait_for_line(r"RPC failed to server: method=Session.Apply server=(\S+)", since=begin)[1]
+            return self.agent.process.wait_for_line(r"RPC failed to server: method=Session.Apply server=(\S+)", since=begin)[1] == self.addresses[which]
+
+        until(asks_it, f"the agent asks {self.addresses[which]}")
 
     def has(self, which, prefix):
         """{key without the prefix: value} that one server has by itself."""
@@ -190,8 +192,7 @@ class Faults(Case):
 
     def test_consul_lock_outlives_the_leader(self):
         key = self.unique("lock")
-        holder = self.agent.start("lock", key, "exec tail -f /dev/null")
-        self.addCleanup(lambda: holder.child.poll() is None and holder.kill())
+        holder = self.running("lock", key, "exec tail -f /dev/null")
         session = until(lambda: self.agent.get(f"/v1/kv/{key}/.lock").json[0]["Session"], "it is held")
         with self.another_leads():
             with self.assertRaises(subprocess.TimeoutExpired, msg=holder.log):  # it gives up after three errors, a second apart

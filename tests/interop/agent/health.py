@@ -19,9 +19,6 @@ class Health(Case):
         registration = {"Node": self.node, "Address": "127.0.0.8", "Service": service, "Checks": checks}
         self.assert_done(self.agent.put("/v1/catalog/register", registration), True)
 
-    def get(self, path, **query):
-        return self.assert_done(self.agent.get(path, **query)).json
-
     def test_check(self):
         [check] = self.get(f"/v1/health/checks/{self.service}")
         self.assertEqual(self.without(check, "CreateIndex", "ModifyIndex"), {

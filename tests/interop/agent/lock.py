@@ -19,9 +19,7 @@ class Lock(Case):
             f"echo come {name} >> {self.directory}/notes; until test -e {self.directory}/{name}.leave; do sleep 0.05; done;"
             f" echo go {name} >> {self.directory}/notes"
         )  # fmt: skip
-        running = self.agent.start("lock", *options, prefix, f"exec bash -c '{script}'")
-        self.addCleanup(lambda: running.child.poll() is None and running.kill())
-        return running
+        return self.running("lock", *options, prefix, f"exec bash -c '{script}'")
 
     def notes(self):
         file = self.directory / "notes"

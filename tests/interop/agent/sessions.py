@@ -21,10 +21,6 @@ class Sessions(Case):
     def destroy(self, session):
         self.assert_done(self.agent.put(f"/v1/session/destroy/{session}"), True)
 
-    def entry(self, key):
-        [entry] = self.assert_done(self.agent.get(f"/v1/kv/{key}")).json
-        return entry
-
     def info(self, session):
         return self.assert_done(self.agent.get(f"/v1/session/info/{session}")).json
 

@@ -13,17 +13,14 @@ class Snapshot(Case):
         self.addCleanup(scratch.cleanup)
         self.file = pathlib.Path(scratch.name) / "state.snap"
 
-    def put(self, key, value):
-        self.assert_done(self.agent.put(f"/v1/kv/{key}", value), True)
-
     def save(self):
         said = self.consul("snapshot", "save", self.file)
         return int(re.fullmatch(r"Saved and verified snapshot to index (\d+)\n", said)[1])
 
     def test_saved_inspected_and_restored(self):
         root = self.unique("snap")
-        self.put(f"{root}/kept", "1")
-        self.put(f"{root}/deleted", "2")
+        self.set_key(f"{root}/kept", "1")
+        self.set_key(f"{root}/deleted", "2")
         session = self.assert_done(self.agent.put("/v1/session/create", {})).json["ID"]
         self.assert_done(self.agent.put(f"/v1/kv/{root}/held", "x", acquire=session), True)
         query = self.assert_done(self.agent.call("POST", "/v1/query", {"Name": self.unique("q"), "Service": {"Service": "consul"}})).json["ID"]
@@ -33,8 +30,8 @@ class Snapshot(Case):
         self.assertEqual((int(inspected["Index"]), inspected["Version"]), (index, "1"))
         self.assertGreater(int(inspected["Size"]), 0)
 
-        self.put(f"{root}/kept", "changed")
-        self.put(f"{root}/new", "3")
+        self.set_key(f"{root}/kept", "changed")
+        self.set_key(f"{root}/new", "3")
         self.assert_done(self.agent.delete(f"/v1/kv/{root}/deleted"), True)
         self.assert_done(self.agent.put(f"/v1/session/destroy/{session}"), True)
         self.assert_done(self.agent.delete(f"/v1/query/{query}"))
@@ -49,15 +46,15 @@ class Snapshot(Case):
         self.assertEqual(self.agent.get(f"/v1/query/{query}").status, 200)
         waiting.answer(limit=10)
         self.assertLess(waiting.seconds, 20, "a restore wakes who waits")
-        self.put(f"{root}/after", "4")
+        self.set_key(f"{root}/after", "4")
         self.agent.put(f"/v1/session/destroy/{session}")
         self.agent.delete(f"/v1/query/{query}")
 
     def test_a_cut_archive_changes_nothing(self):
         key = self.unique("snap")
-        self.put(key, "1")
+        self.set_key(key, "1")
         self.save()
-        self.put(key, "2")
+        self.set_key(key, "2")
         whole = self.file.read_bytes()
         answer = self.agent.put("/v1/snapshot", whole[: len(whole) // 2])
         self.assertEqual(answer.status, 500)

@@ -200,6 +200,10 @@ class Agent(Api):
         self.process.wait_for_line("New leader elected", since=begin)
         begin = next(n for n, line in enumerate(self.process.lines) if n >= begin and "New leader elected" in line)
         self.process.wait_for_line("Node info in sync|Synced node info", since=begin)
+        # That line is its first. Who asks for its services waits for the lock that it holds until the last.
+        begin = len(self.process.lines)
+        self.get("/v1/agent/services")
+        self.process.wait_for_line("Request finished: method=GET url=/v1/agent/services", since=begin)
 
     def restart(self):
         """kill -9, and the same again."""

@@ -23,8 +23,7 @@ class Watch(Case):
         self.assertEqual([entry["Service"]["Service"] for entry in self.once("-type=service", "-service=consul")], ["consul"] * len(self.stage.servers.names))
 
     def handler(self, *options):
-        watching = self.agent.start("watch", *options, "cat")
-        self.addCleanup(lambda: watching.child.poll() is None and watching.kill())
+        watching = self.running("watch", *options, "cat")
         return watching
 
     def test_a_key_and_its_changes(self):
