@@ -49,11 +49,15 @@ class Catalog(Clustered):
                 self.works(member.client(method, *words))
 
     def test_it_goes_on_after_each_swap_under_load(self):
-        self.assertEqual(self.swapped_under_load("catalog")["errors"], 0)
+        self.works(self.swapped_under_load("catalog"))
 
     def test_it_waits_while_raft_is_swapped(self):
         """Of a write that has begun nobody knows then whether it happens: that says an error."""
-        self.assertLessEqual(self.swapped_under_load("raft")["errors"], CALLERS * SWAPS)
+        seen = self.swapped_under_load("raft")
+        self.assertLessEqual(seen["errors"], CALLERS * SWAPS)
+        self.assertGreater(seen["ops"], CALLERS * SWAPS, seen)
+        for error in seen.get("error_samples", ()):
+            self.assertRegex(error, "leadership lost|the replicated log is not available")
 
     def test_a_state_that_could_not_be_opened_again_is_not_closed(self):
         (member,) = self.cluster(1)
@@ -88,7 +92,7 @@ class Catalog(Clustered):
         (member,) = self.cluster(1)
         until(member.serves, "a leader")
         with subprocess.Popen(
-            [CLIENT, "-addr", member.at, "-method", "mix", "-d", "4s", "-c", str(CALLERS), "-streams", "8"],
+            [CLIENT, "-addr", member.at, "-method", "mix", "-no-seed", "-d", "4s", "-c", str(CALLERS), "-streams", "8"],
             stdout=subprocess.PIPE,
             text=True,
         ) as client:

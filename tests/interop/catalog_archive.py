@@ -63,7 +63,7 @@ def put(address, key, value):
     request = {"Datacenter": "dc1", "DirEnt": entry, "Op": "set", "Token": ""}
     speaker = Speaker(split(address))
     error, _ = speaker.call("KVS.Apply", pack(request))
-    speaker.connection.socket.close()
+    speaker.close()
     return not error
 
 
@@ -118,13 +118,14 @@ class Archives(Clustered):
         _, archive = ask(members[0].at)
         for member in members:  # two of them ask the leader
             until(lambda member=member: put(member.at, "another", b"2"), "a write")
+            until(lambda: all("another" in held(each) for each in members), "none is only behind")
             answer, rest = ask(member.at, body=archive, Op=RESTORE)
             self.assertEqual((answer["Error"], rest), (b"", b""))
             for each in members:
                 until(lambda each=each: held(each) == {"a/key": VALUE}, "the state that was saved")
         self.assertTrue(put(members[0].at, "after", b"3"))
         for each in members:
-            until(lambda each=each: "after" in held(each), "what was written since")
+            until(lambda each=each: held(each) == {"a/key": VALUE, "after": b"3"}, "what was written since")
 
     def test_a_backup_of_consul_is_taken(self):
         """Of a real 1.8.7, with records that nothing here works with."""

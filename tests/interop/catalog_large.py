@@ -56,7 +56,7 @@ class LargeState(Clustered):
 
         seen = source.client("KVS.List", "-copies", ",".join(member.at for member in empty), "-up-to", str(answer["Index"]))
         self.assertGreaterEqual(seen.get("equal", 0), KEYS, seen)
-        self.assertGreater(seen["later"], 0)
+        self.assertGreater(seen["later"], 2, "more than the write that a save could have held up, and the last")
         print(f"{seen['equal']} keys saved in {saving:.1f} s beside {seen['later']} writes; three servers had them after {restoring:.1f} s")
 
     def test_is_handed_over_while_it_is_read(self):

@@ -131,15 +131,20 @@ class Mixed(unittest.TestCase):
 
     def write(self, asked):
         """Keys, sessions, nodes, services, queries and config entries, by way of `asked`; much of it is refused."""
+        taken = set()
 
         def call(method, body):
-            return dialogues.opened(method, asked.speaker.call(method, pack(body))[1])
+            error, answer = asked.speaker.call(method, pack(body))
+            if not error:
+                taken.add(method)
+            return dialogues.opened(method, answer)
 
         for query in call("PreparedQuery.List", READ)["Queries"] or []:
             call("PreparedQuery.Apply", {"Datacenter": "dc1", "Op": "delete", "Query": {"ID": query["ID"]}})
         for name in "txn", "prepared_queries", "config_entries":
             runpy.run_path(str(HERE / f"dialogues/{name}.py"))["play"](call)
-        call("KVS.Apply", {"Datacenter": "dc1", "Op": "set", "DirEnt": {"Key": "in three parts", "Value": bytes(range(256)) * 5000}})
+        self.assertLessEqual({"Txn.Apply", "PreparedQuery.Apply", "ConfigEntry.Apply"}, taken)
+        asked.call("KVS.Apply", {"Datacenter": "dc1", "Op": "set", "DirEnt": {"Key": "in three parts", "Value": bytes(range(256)) * 5000}})
 
     def use_connect(self, member):
         """Has a real server sign certificates under one root and another, and keep intentions and the addresses of gateways."""
@@ -180,13 +185,17 @@ class Mixed(unittest.TestCase):
 
     def ours_is_elected(self):
         """Stops whoever leads until it is ours that follows."""
-        while (leader := until(self.leader, "somebody leads")) is not self.ours:
+        for _ in range(40):  # it wins every second time
+            leader = until(self.leader, "somebody leads")
+            if leader is self.ours:
+                return
             leader.process.signal(signal.SIGSTOP)
             try:
                 until(lambda: self.leader(self.ours) not in (None, leader), "another one leads")
             finally:
                 leader.process.signal(signal.SIGCONT)
             until(lambda: self.leader(leader) is self.leader(self.ours), "it has heard of that")
+        self.fail("ours wins no election")
 
     def refuses_what_they_do_not_know(self):
         """A real server ends by a command that it cannot read."""

@@ -288,7 +288,9 @@ class Python(unittest.TestCase):
     @every_way
     def test_deadline(self, way):
         with way.echo() as echo:
-            chat = Conversation(echo, timeout=0.5)
+            echo.say(b"connected")
+            chat = Conversation(echo, timeout=2)
+            self.assertEqual(chat.say(b"hello"), b"hello")
             with self.assertRaises(grpc.RpcError) as raised:
                 next(chat.call)
             self.assertEqual(raised.exception.code(), grpc.StatusCode.DEADLINE_EXCEEDED)
@@ -298,7 +300,7 @@ class Python(unittest.TestCase):
     @every_way
     def test_cancellation(self, way):
         with way.echo() as echo:
-            chat = Conversation(echo, timeout=STEP)
+            chat = Conversation(echo, timeout=3 * STEP)  # it is not its deadline that ends it
             self.assertEqual(chat.say(b"hello"), b"hello")
             self.assert_chats(echo, 1)
             chat.call.cancel()
@@ -309,7 +311,7 @@ class Python(unittest.TestCase):
     def test_a_connection_that_is_lost_cancels(self, way):
         with way.echo() as witness:
             with way.echo() as echo:
-                chat = Conversation(echo, timeout=STEP)
+                chat = Conversation(echo, timeout=3 * STEP)
                 self.assertEqual(chat.say(b"hello"), b"hello")
                 self.assert_chats(witness, 1)
             self.assert_chats(witness, 0)
@@ -391,7 +393,7 @@ class Python(unittest.TestCase):
         options = [("grpc.keepalive_time_ms", 30_000), ("grpc.keepalive_permit_without_calls", 1), ("grpc.http2.max_pings_without_data", 0)]
         echoes = [self.enterContext(way.echo(options=options)) for way in ways.values()]
         states = [[] for _ in echoes]
-        chats = [Conversation(echo) for echo in echoes]
+        chats = [Conversation(echo, timeout=150 + 2 * STEP) for echo in echoes]
         idle = [self.enterContext(way.echo(options=options)) for way in ways.values()]
         for echo, seen in zip(idle, states):
             echo.say(b"before")
