@@ -61,6 +61,8 @@ public:
   /// The peering has been deleted here.
   void terminate();
 
+  [[nodiscard]] bool terminates() const noexcept { return terminates_; }
+
   /// This server does not lead any more, but `leader`.
   void resign(const std::string& leader);
 

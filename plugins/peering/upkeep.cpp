@@ -42,7 +42,8 @@ void Upkeep::look() {
   std::erase_if(clean_, [&](const auto& each) { return !known.contains(each.first); });
   sessions_.forget_but(known);
   for (const auto& [id, session] : sessions_.all()) {
-    if (!known.contains(id)) session->terminate();
+    // Nobody has deleted it: an older backup was restored, and a newer one may follow.
+    if (!known.contains(id) && !session->terminates()) session->leave();
     session->look();
   }
 }

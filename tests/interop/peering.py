@@ -126,6 +126,20 @@ class Peering(Peered):
         self.assertEqual(answer["Error"], b"")
         self.becomes({"web1": ["critical"]}, there, limit=STEP)  # told again, once it has dialled again
 
+    def test_a_backup_from_before_the_peering_does_not_end_it_at_the_other_side(self):
+        here, there = self.clusters()
+        here.register()
+        _, before = backups.ask(here.leader().at)
+        self.establish(here, there)
+        here.export("there", "web")
+        self.becomes({"web1": ["passing"]}, there)
+        _, since = backups.ask(here.leader().at)
+        self.assertEqual(backups.ask(here.leader().at, before, Op=backups.RESTORE)[0]["Error"], b"")
+        until(lambda: there.state("here") != ACTIVE, "the stream has ended")
+        self.assertEqual((there.state("here"), there.imported("here")), (FAILING, {"web1": ["passing"]}))
+        self.assertEqual(backups.ask(here.leader().at, since, Op=backups.RESTORE)[0]["Error"], b"")
+        until(lambda: there.state("here") == ACTIVE, "it goes on", STEP)
+
     def test_a_newer_backup_is_restored_after_an_older_one(self):
         here, there = self.sharing()
         _, older = backups.ask(there.leader().at)
