@@ -5,6 +5,7 @@
 #include <plugins/catalog/state/autopilot.hpp>
 #include <plugins/catalog/state/checks.hpp>
 #include <plugins/catalog/state/federation_states.hpp>
+#include <plugins/catalog/state/fold.hpp>
 #include <plugins/catalog/state/kvs.hpp>
 #include <plugins/catalog/state/nodes.hpp>
 #include <plugins/catalog/state/services.hpp>
@@ -16,6 +17,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <span>
 
 namespace switchyard::catalog {
@@ -103,7 +105,8 @@ Server::Server(const Host& host, Config config)
             const auto set = machine ? autopilot::get(*machine->snapshot()) : std::nullopt;
             return set.value_or(autopilot::defaults());
           },
-          [this](const consul::ServerHealth& peer) { register_peer(peer); }},
+          [this](const consul::ServerHealth& peer) { register_peer(peer); },
+          [this](const std::vector<std::string>& ids) { deregister_others(ids); }},
       router_{
           host,
           config_.datacenter,
@@ -357,6 +360,28 @@ void Server::register_peer(const consul::ServerHealth& peer) {
   service.meta = std::move(meta);
   request.checks.emplace().push_back(alive(name));
   propose(command(CommandType::Register, request));
+}
+
+/// What has been a server, and is none of `peers`: it was removed, or came with a backup. Its node
+/// stays where an agent or another service is on it.
+void Server::deregister_others(const std::vector<std::string>& peers) {
+  const auto machine = this->machine();
+  if (!config_.assume_serf_health || !machine || !leadership_.ready()) return;
+  std::set<std::string> names;
+  for (const auto& id : peers)
+    names.insert(fold(name_of(id)));
+  const auto state = machine->snapshot();
+  for (const auto& [name, service] : services::list_of_name(*state, kConsulService)) {
+    if (service.id != kConsulService || names.contains(name)) continue;
+    const auto node = nodes::get(*state, name);
+    if (!node || !checks::get(*state, name, checks::kSerfHealth)) continue; // an operator's own
+    consul::DeregisterRequest request;
+    request.datacenter = config_.datacenter;
+    request.node = node->node;
+    if (is_of_agent(*node) || services::list_of_node(*state, name).size() > 1)
+      request.service_id = kConsulService;
+    propose(command(CommandType::Deregister, request));
+  }
 }
 
 void Server::found_alive(const std::string& node) {

@@ -123,6 +123,7 @@ private:
   void configure_autopilot();
   void record_datacenter(const Snapshot& state);
   void register_peer(const consul::ServerHealth& peer);
+  void deregister_others(const std::vector<std::string>& peers);
   void expire(const std::string& session);
   void reap_tombstones(std::uint64_t index);
   void propose(std::vector<std::byte> command);

@@ -126,6 +126,24 @@ class Catalog(Clustered):
         _, at = self.speaker(members[0]).call("Status.Leader", pack({}))
         return next(member for member in members if member.at == at.decode())
 
+    def test_a_server_that_is_removed_leaves_the_catalog(self):
+        members = self.cluster(3, catalog={"serf_health": "assumed"})
+        leader = self.leader_of(members)
+        bare, used = (member for member in members if member is not leader)
+        speaker = self.speaker(leader)
+
+        def instances(service):
+            return {each["Node"].decode() for each in speaker.ask("Catalog.ServiceNodes", {"ServiceName": service})["ServiceNodes"] or ()}
+
+        until(lambda: instances("consul") == {"s1", "s2", "s3"}, "all are registered")
+        speaker.ask("Catalog.Register", {"Node": used.name, "SkipNodeUpdate": True, "Service": {"Service": "web"}})
+        speaker.ask("Catalog.Register", {"Node": "elsewhere", "Address": "192.0.2.1", "Service": {"Service": "consul"}})  # an operator's
+        for member in bare, used:
+            command("cluster", "remove", member.name, "--yes", "--socket", leader.server.socket)
+        until(lambda: instances("consul") == {leader.name, "elsewhere"}, "those that were servers are none")
+        nodes = {each["Node"].decode() for each in speaker.ask("Catalog.ListNodes", {})["Nodes"]}
+        self.assertEqual((nodes, instances("web")), ({leader.name, used.name, "elsewhere"}, {used.name}))
+
     def passed_to_a_frozen_leader(self, method, request):
         members = self.cluster(3)
         leader = self.leader_of(members)

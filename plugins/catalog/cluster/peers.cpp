@@ -71,13 +71,16 @@ void Peers::ask_all() {
       seen_.try_emplace(peer.id, peer);
     }
   }
+  std::vector<std::string> ids;
   for (const auto& peer : peers) {
+    ids.push_back(peer.id);
     if (peer.leader) {
       note(peer, leader, consul::ServerStats{"0", leader.term, leader.last_index});
     } else {
       ask(peer, leader);
     }
   }
+  if (std::ranges::any_of(peers, &consul::ServerHealth::leader)) listed_(ids);
 }
 
 void Peers::ask(const consul::ServerHealth& peer, const Leader& leader) {

@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace switchyard::catalog {
 
@@ -30,18 +31,23 @@ public:
   /// Told of each that has answered, after every period.
   using Answered = std::function<void(const consul::ServerHealth& peer)>;
 
+  /// Told the ids of all that there are, every period; not while raft says none, or not this one.
+  using Listed = std::function<void(const std::vector<std::string>& ids)>;
+
   /// All outlive this.
   Peers(
       const RaftConsensus& raft,
       Workers& workers,
       const RemoteCalls& remote,
       Criteria criteria,
-      Answered answered)
+      Answered answered,
+      Listed listed)
       : raft_{raft},
         workers_{workers},
         remote_{remote},
         criteria_{std::move(criteria)},
-        answered_{std::move(answered)} {}
+        answered_{std::move(answered)},
+        listed_{std::move(listed)} {}
 
   /// This server leads from now on.
   void start();
@@ -70,6 +76,7 @@ private:
   const RemoteCalls& remote_;
   const Criteria criteria_;
   const Answered answered_;
+  const Listed listed_;
   mutable std::mutex mutex_;
   bool leads_ = false;
   Workers::Alarm next_;
