@@ -212,6 +212,13 @@ class Services(unittest.TestCase):
         self.assertEqual(backups.ask(self.founder["address"], archive, Op=backups.RESTORE)[0]["Error"], b"")
         self.assertEqual(events.failure()[0], grpc.StatusCode.ABORTED)
 
+    def test_a_subscriber_is_asked_to_come_again_when_grpc_is_swapped(self):
+        events = Events(self.internal, Key="web")
+        events.snapshot()
+        for _ in range(2):  # the second ends the window of the first
+            command("plugin", "swap", "grpc", "--socket", self.server.socket)
+        self.assertEqual(events.failure()[0], grpc.StatusCode.UNAVAILABLE)
+
     def comes_back(self, number):
         """The index with which a subscriber has gone on after a swap; None when the next instance was there before it."""
         events = Events(self.internal, Key="web")

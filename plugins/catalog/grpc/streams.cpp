@@ -1,5 +1,6 @@
 #include <plugins/catalog/grpc/streams.hpp>
 
+#include <string>
 #include <vector>
 
 namespace switchyard::catalog {
@@ -15,8 +16,10 @@ Streams::Stream::~Stream() {
 }
 
 GrpcStatus Streams::Stream::status() const {
-  if (call_.cancelled()) return {SY_GRPC_CANCELLED, "the end of the call was wanted", {}};
-  return {SY_GRPC_UNAVAILABLE, "the catalog leaves this server: ask again", {}};
+  // A cancel that its client can still hear of is that of a drain: of grpc's, say.
+  const auto* const who =
+      call_.cancelled() ? "this connection ends" : "the catalog leaves this server";
+  return {SY_GRPC_UNAVAILABLE, std::string{who} + ": ask again", {}};
 }
 
 void Streams::end() {
