@@ -75,8 +75,8 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
 }
 
 /// Hands over what the log does not say, as objects of msgpack: which keys nobody may lock yet,
-/// whether there has been a leader, device and inode of the directory. Early versions write and
-/// read fewer.
+/// whether there has been a leader, device and inode of the directory, the datacenter. Early
+/// versions write and read fewer.
 void Instance::quiesce(const StateSink& sink) {
   prove_room(server_.config().data_dir);
   archives_.close();
@@ -88,6 +88,7 @@ void Instance::quiesce(const StateSink& sink) {
   writer.boolean(server_.leadership().ever());
   writer.unsigned_integer(device);
   writer.unsigned_integer(inode);
+  writer.string(server_.config().datacenter);
   sink.write(state);
 }
 
@@ -105,6 +106,13 @@ void Instance::take_over(const State& state) {
         SY_INVALID,
         "data_dir " + directory +
             " is not the directory that was handed over: to move the state, stop the server first"};
+  }
+  const auto& datacenter = server_.config().datacenter;
+  if (const std::string before{reader.string()}; !before.empty() && before != datacenter) {
+    throw Failure{
+        SY_INVALID,
+        "datacenter would become " + datacenter + ", and every call for " + before +
+            " fail: to rename it, stop the server first, and change it for raft and peering too"};
   }
   activate();
 }

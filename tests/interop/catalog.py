@@ -77,14 +77,16 @@ class Catalog(Clustered):
         server, config = member.server, member.plugins["catalog"]["config"]
         directory = config["data_dir"]
 
-        def reload(data_dir, **expected):
-            config["data_dir"] = data_dir
+        def reload(data_dir, datacenter="dc1", **expected):
+            config.update(data_dir=data_dir, datacenter=datacenter)
             listeners = [{"name": "server", "address": member.at}]
             server.file.write_text(configuration(server.file.parent, listeners=listeners, plugins=member.plugins, swap={"pause": "10s"}))
             return command("reload", "--socket", server.socket, **expected)
 
         self.assertIn("is not the directory that was handed over", reload(directory + "-other", expected=1))
         until(member.serves, "the version before")
+        self.assertIn("datacenter would become dc9, and every call for dc1 fail", reload(directory, "dc9", expected=1))
+        until(member.serves, "the version before, once more")
         self.assertIn("catalog", reload(directory + "/."))
         until(member.serves, "the next version")
 
