@@ -42,6 +42,8 @@ set(schemas ${PROJECT_SOURCE_DIR}/proto/public)
 foreach(schema dataplane dns serverdiscovery)
   switchyard_descriptor_set(plugin_catalog ${schemas}/consul/${schema}.proto NAME consul_${schema} IMPORTS ${schemas})
 endforeach()
+set(schemas ${PROJECT_SOURCE_DIR}/proto/private)
+switchyard_descriptor_set(plugin_catalog ${schemas}/consul/subscribe.proto NAME consul_subscribe IMPORTS ${schemas})
 
 switchyard_add_plugin(catalog
   MANIFEST manifest.json

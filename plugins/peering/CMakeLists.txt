@@ -8,6 +8,10 @@ target_compile_options(plugin_peering PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-
 target_link_libraries(plugin_peering
   PUBLIC switchyard::sdk switchyard::proto_consul switchyard::proto_consul_message switchyard::proto_peerstream switchyard::proto_x509
   PRIVATE switchyard::proto_settings switchyard_warnings)
+set(schemas ${PROJECT_SOURCE_DIR}/proto/private)
+foreach(schema peering peerstream)
+  switchyard_descriptor_set(plugin_peering ${schemas}/consul/${schema}.proto NAME consul_${schema} IMPORTS ${schemas})
+endforeach()
 
 switchyard_add_plugin(peering
   MANIFEST manifest.json

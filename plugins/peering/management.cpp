@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <consul_peering.descriptors.h>
 
 namespace switchyard::peering {
 namespace {
@@ -375,7 +376,8 @@ GrpcService management(Server& server, const Management& management) {
       server.host(),
       "hashicorp.consul.internal.peering.PeeringService",
       SY_GRPC_ON_INTERNAL,
-      std::move(methods)};
+      std::move(methods),
+      std::as_bytes(std::span{consul_peering_descriptors})};
 }
 
 } // namespace switchyard::peering

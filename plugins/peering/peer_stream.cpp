@@ -6,6 +6,7 @@
 
 #include <consul/peerstream.pb.h>
 
+#include <consul_peerstream.descriptors.h>
 #include <memory>
 #include <optional>
 
@@ -142,7 +143,8 @@ GrpcService peer_stream(Server& server, Sessions& sessions, Upkeep& upkeep) {
       server.host(),
       "hashicorp.consul.internal.peerstream.PeerStreamService",
       SY_GRPC_ON_INTERNAL | SY_GRPC_ON_EXTERNAL,
-      std::move(methods)};
+      std::move(methods),
+      std::as_bytes(std::span{consul_peerstream_descriptors})};
 }
 
 } // namespace switchyard::peering

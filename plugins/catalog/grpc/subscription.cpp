@@ -3,6 +3,7 @@
 
 #include <consul/subscribe.pb.h>
 
+#include <consul_subscribe.descriptors.h>
 #include <deque>
 #include <optional>
 #include <string>
@@ -95,7 +96,7 @@ GrpcService subscription(Server& server, Streams& streams) {
       "subscribe.StateChangeSubscription",
       SY_GRPC_ON_INTERNAL,
       std::move(methods),
-      {},
+      std::as_bytes(std::span{consul_subscribe_descriptors}),
       [&streams](const sy_grpc_call* call) { streams.cancel(call); }};
 }
 
