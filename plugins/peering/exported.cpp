@@ -35,7 +35,8 @@ add_exports(std::vector<consul::ExportedService>& services, const ExportChange& 
   for (const auto& name : change.services) {
     if (fold(name) == kServers)
       return "the service consul is the servers themselves, and is never shared";
-    auto service = std::ranges::find(services, name, &consul::ExportedService::name);
+    auto service =
+        std::ranges::find(services, fold(name), [](const auto& each) { return fold(each.name); });
     if (service == services.end())
       service = services.insert(service, {name, {}, std::vector<consul::ServiceConsumer>{}});
     if (std::ranges::none_of(*service->consumers, is_peer(change)))

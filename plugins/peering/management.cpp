@@ -67,6 +67,14 @@ Task<std::optional<GrpcStatus>> other_datacenter(Server& server) {
       {}};
 }
 
+/// Of the answer {"Deleted": bool}; an earlier catalog deletes without a look, and says {}.
+bool was_deleted(std::span<const std::byte> reply) {
+  msgpack::Reader reader{reply};
+  if (reader.map() == 0) return true;
+  reader.skip();
+  return reader.boolean();
+}
+
 /// The record of that name, or a new one.
 messages::Peering record_of(const Server& server, const std::string& name) {
   if (auto known = server.records().peering_named(name)) return *std::move(known);
@@ -304,14 +312,18 @@ Task<GrpcResult<Exported>> Management::change_exports(ExportChange change) const
       co_return invalid(std::move(wrong));
     consul::ConfigEntryRequest request;
     request.kind = "exported-services";
-    request.op = "upsert-cas"; // with the index that the entry was read at
+    // With the index that the entry was read at. An empty one would keep backups from Consul 1.8.
+    const auto goes = entry.services->empty() && (!entry.meta || entry.meta->empty());
+    request.op = goes ? "delete-cas" : "upsert-cas";
     request.entry.bytes.clear();
     consul::encode(entry, request.entry.bytes);
     std::vector<std::byte> body;
     consul::encode_config_entry(request, body);
-    const auto [outcome, reply] = co_await server_.call_bytes("ConfigEntry.Apply", std::move(body));
+    const auto* const method = goes ? "ConfigEntry.Delete" : "ConfigEntry.Apply";
+    const auto [outcome, reply] = co_await server_.call_bytes(method, std::move(body));
     if (!outcome) co_return failed(outcome);
-    if (msgpack::Reader{reply}.boolean()) co_return exported_to(request.entry.bytes, change.peer);
+    if (goes ? was_deleted(reply) : msgpack::Reader{reply}.boolean())
+      co_return exported_to(request.entry.bytes, change.peer);
   }
   co_return failed({SY_AGAIN, "others keep changing what is exported: ask again"});
 }

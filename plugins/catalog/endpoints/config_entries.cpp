@@ -10,6 +10,8 @@
 #include <proto/consul/exported_services.hpp>
 #include <proto/consul/gateway_entries.hpp>
 #include <proto/consul/query.hpp>
+#include <proto/msgpack/reader.hpp>
+#include <proto/msgpack/writer.hpp>
 
 #include <map>
 
@@ -123,7 +125,7 @@ void judge_and_propose(
   const auto machine = server.machine();
   if (!machine) return server.held_calls().take(call);
   const auto head = consul::decode_config_entry_head(request.entry.bytes);
-  const auto* entry = request.op == "delete" ? nullptr : &request.entry;
+  const auto* entry = request.op.starts_with("delete") ? nullptr : &request.entry;
   if (head && discovery_chains::is_costly(*machine->snapshot(), request.kind, head->name, entry))
     return call->fail(
         "the discovery chains that this change touches are too long, all together: give "
@@ -173,9 +175,18 @@ void erase(
     consul::ConfigEntryRequest& request,
     Router::Here here) {
   prepare_request(request, For::Deleting);
-  request.op = "delete";
-  propose(server, call, request, std::move(here), [](Call& answered, std::string_view) {
-    reply_empty(answered);
+  // Source: Consul 1.11, ConfigEntryDeleteResponse. A server of 1.8 could not apply it, and sees no
+  // entry of this kind.
+  const auto checks = request.op == "delete-cas" && request.kind == kExportedServices;
+  if (!checks) request.op = "delete";
+  propose(server, call, request, std::move(here), [checks](Call& answered, std::string_view done) {
+    if (!checks) return reply_empty(answered);
+    std::vector<std::byte> reply;
+    msgpack::Writer writer{reply};
+    writer.map(1);
+    writer.string("Deleted");
+    writer.boolean(msgpack::Reader{std::as_bytes(std::span{done})}.boolean());
+    answered.reply(reply);
   });
 }
 

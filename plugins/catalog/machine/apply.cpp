@@ -241,18 +241,18 @@ std::string apply_config_entry(const Context& context, std::span<const std::byte
   if (!request) fail(context.index, request.error());
   auto& [transaction, index, _] = context;
   const consul::ConfigEntry entry{request->kind, request->entry};
-  if (request->op == "upsert") {
+  const auto& op = request->op;
+  const auto checks = op == "upsert-cas" || op == "delete-cas";
+  if (checks && !config_entries::is_current(transaction, entry)) return boolean(false);
+  if (op == "upsert" || op == "upsert-cas") {
     config_entries::set(transaction, index, entry);
     return boolean(true);
   }
-  if (request->op == "upsert-cas") {
-    return boolean(config_entries::check_and_set(transaction, index, entry));
-  }
-  if (request->op == "delete") {
+  if (op == "delete" || op == "delete-cas") {
     config_entries::erase(transaction, index, entry);
-    return nothing();
+    return checks ? boolean(true) : nothing();
   }
-  throw Refusal{"invalid config entry operation type: " + request->op};
+  throw Refusal{"invalid config entry operation type: " + op};
 }
 
 /// The only command that is no structure but a list.

@@ -77,12 +77,9 @@ void set(Transaction& transaction, std::uint64_t index, const consul::ConfigEntr
   set_index(transaction, kConfigEntriesIndex, index);
 }
 
-bool check_and_set(
-    Transaction& transaction, std::uint64_t index, const consul::ConfigEntry& entry) {
+bool is_current(const Reader& reader, const consul::ConfigEntry& entry) {
   const auto head = head_of(entry);
-  if (indexes_of(transaction, entry.kind, head).modify_index != head.modify_index) return false;
-  set(transaction, index, entry);
-  return true;
+  return indexes_of(reader, entry.kind, head).modify_index == head.modify_index;
 }
 
 void erase(Transaction& transaction, std::uint64_t index, const consul::ConfigEntry& entry) {

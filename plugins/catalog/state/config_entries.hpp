@@ -31,10 +31,8 @@ get(const Reader& reader, std::string_view kind, std::string_view name);
 /// Its indexes become those of the change, also when it says nothing new.
 void set(Transaction& transaction, std::uint64_t index, const consul::ConfigEntry& entry);
 
-/// As set, if the entry's ModifyIndex is that of the one there, or 0 and there is none. False: it
-/// is not.
-[[nodiscard]] bool
-check_and_set(Transaction& transaction, std::uint64_t index, const consul::ConfigEntry& entry);
+/// Whether the entry's ModifyIndex is that of the one there, or 0 and there is none.
+[[nodiscard]] bool is_current(const Reader& reader, const consul::ConfigEntry& entry);
 
 /// Removes the one of that kind and name, whatever else `entry` says.
 void erase(Transaction& transaction, std::uint64_t index, const consul::ConfigEntry& entry);

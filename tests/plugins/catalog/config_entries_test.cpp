@@ -74,6 +74,14 @@ TEST_F(ConfigEntries, AreSetOnlyIfTheIndexIsRight) {
   EXPECT_EQ(get_index(*store->snapshot(), kConfigEntriesIndex), 7U);
 }
 
+TEST_F(ConfigEntries, AreDeletedOnlyIfTheIndexIsRight) {
+  apply_at(3, "upsert", "service-defaults", service("web"));
+  EXPECT_EQ(apply_at(4, "delete-cas", "service-defaults", service("web", 2)), "\xc2");
+  EXPECT_EQ(indexes_of("web"), (consul::RaftIndex{3, 3}));
+  EXPECT_EQ(apply_at(5, "delete-cas", "service-defaults", service("web", 3)), "\xc3");
+  EXPECT_EQ(indexes_of("web"), consul::RaftIndex{});
+}
+
 TEST_F(ConfigEntries, MoveNoIndexWhenThereIsNothingToDelete) {
   apply_at(3, "upsert", "service-defaults", service("web"));
   EXPECT_EQ(apply_at(4, "delete", "service-defaults", service("none")), "\xc0");
