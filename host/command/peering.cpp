@@ -80,6 +80,7 @@ std::string read_text(const json::object& peering) {
   const auto tell = [&](const char* title, const std::string& what) {
     if (!what.empty()) shown += title + clean(what) + "\n";
   };
+  tell("why:        ", text(peering, "why"));
   tell("id:         ", text(peering, "id"));
   tell("datacenter: ", text(peering, "datacenter"));
   tell("dialled at: ", line(peering, "addresses"));
@@ -117,11 +118,14 @@ ExitCode follow(const Target& target, const PeeringOrder& order, const std::stri
     }
     if (state.empty()) return report(target.output, kFailed, order.name + " has been deleted");
     if (std::chrono::steady_clock::now() > deadline) {
+      const auto why = clean(text(*peering, "why"));
       return report(
           target.output,
           kFailed,
           order.name + " is " + state + " after " + settings::format_duration(order.wait) +
-              "; it goes on by itself, and the log of the leader says what keeps it");
+              "; it goes on by itself" +
+              (why.empty() ? ", and the log of the leader says what keeps it"
+                           : ". What keeps it: " + why));
     }
     before = state;
     std::this_thread::sleep_for(kLookAgain);

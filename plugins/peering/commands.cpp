@@ -36,9 +36,10 @@ std::vector<std::string> texts(const json::object& request, std::string_view key
   return texts;
 }
 
-std::chrono::seconds now() {
-  return std::chrono::duration_cast<std::chrono::seconds>(
-      std::chrono::system_clock::now().time_since_epoch());
+json::object shown(const Management& management, const messages::Peering& peering) {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return describe(
+      peering, management.why(peering.id()), std::chrono::duration_cast<std::chrono::seconds>(now));
 }
 
 Task<Answer> generate_token(const Management& management, json::object asked) {
@@ -66,7 +67,7 @@ Task<Answer> read(const Management& management, json::object asked) {
   const auto reply = co_await management.run(&Management::read, std::move(request));
   if (!reply) co_return reply.status();
   if (!(*reply).has_peering()) co_return json::object{{"peering", nullptr}};
-  co_return json::object{{"peering", describe((*reply).peering(), now())}};
+  co_return json::object{{"peering", shown(management, (*reply).peering())}};
 }
 
 Task<Answer> list(const Management& management, json::object) {
@@ -74,7 +75,7 @@ Task<Answer> list(const Management& management, json::object) {
   if (!reply) co_return reply.status();
   json::array peerings;
   for (const auto& peering : (*reply).peerings())
-    peerings.push_back(describe(peering, now()));
+    peerings.push_back(shown(management, peering));
   co_return json::object{{"peerings", std::move(peerings)}};
 }
 

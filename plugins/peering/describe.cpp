@@ -28,7 +28,8 @@ json::array strings(const google::protobuf::RepeatedPtrField<std::string>& from)
 
 } // namespace
 
-json::object describe(const messages::Peering& peering, std::chrono::seconds now) {
+json::object
+describe(const messages::Peering& peering, std::string_view why, std::chrono::seconds now) {
   const auto& stream = peering.streamstatus();
   json::object told{
       {"name", peering.name()},
@@ -39,6 +40,7 @@ json::object describe(const messages::Peering& peering, std::chrono::seconds now
       {"addresses", strings(addresses_in(peering))},
       {"imported", strings(stream.importedservices())},
       {"exported", strings(stream.exportedservices())}};
+  if (peering.state() == messages::FAILING && !why.empty()) told["why"] = why;
   const auto since = [&](const char* key, bool known, const google::protobuf::Timestamp& time) {
     if (known) told[key] = std::max<std::int64_t>(now.count() - time.seconds(), 0);
   };

@@ -92,6 +92,17 @@ GrpcStatus is_deleted(const std::string& name) {
       {}};
 }
 
+/// With what the token has promised of `address`, where nobody has answered as gRPC does.
+GrpcStatus
+not_exchanged(const messages::Peering& peering, const std::string& address, GrpcStatus status) {
+  status.message = "cannot exchange the secret of the token at " + address + ": " + status.message;
+  if (status.code == SY_GRPC_UNAVAILABLE) {
+    status.message += "; by the token, a listener with protocol = \"grpc.external\" and tls = ";
+    status.message += peering.peercapems().empty() ? "false is there" : "true is there";
+  }
+  return status;
+}
+
 template <class Request, class Reply>
 void add(
     GrpcMethods& methods,
@@ -354,7 +365,8 @@ Management::exchange(messages::Peering peering, peerstream::Token token) const {
   const auto& addresses = token.manual_addresses.empty() ? token.addresses : token.manual_addresses;
   const auto limit = Workers::Clock::now() + kExchangeLimit;
   for (std::size_t next = 0;; ++next) {
-    GrpcChannel channel{server_.grpc(), target_of(peering, addresses[next % addresses.size()])};
+    const auto& address = addresses[next % addresses.size()];
+    GrpcChannel channel{server_.grpc(), target_of(peering, address)};
     const auto answer = co_await GrpcUnary<ExchangeSecretResponse>{
         channel,
         "/hashicorp.consul.internal.peerstream.PeerStreamService/ExchangeSecret",
@@ -368,8 +380,7 @@ Management::exchange(messages::Peering peering, peerstream::Token token) const {
           status.code, "a new peering token must be generated: " + status.message, {}};
     const auto each_asked = next + 1 >= std::min(addresses.size(), kAddressesAsked);
     if (server_.leaves() || (each_asked && Workers::Clock::now() + kPause > limit))
-      co_return GrpcStatus{
-          status.code, "cannot exchange the secret of the token: " + status.message, {}};
+      co_return not_exchanged(peering, address, std::move(status));
     co_await server_.pause(kPause);
   }
 }

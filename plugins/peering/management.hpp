@@ -38,6 +38,9 @@ public:
   /// No method of the service: writes the config entry, and answers what the peer gets by it.
   Task<GrpcResult<Exported>> change_exports(ExportChange change) const;
 
+  /// As Sessions::why(). On the thread of peerings, where run() ends.
+  [[nodiscard]] std::string why(const std::string& id) const { return sessions_.why(id); }
+
   /// Does one of the above, which `method` is, on the thread of peerings if this server leads. Any
   /// thread.
   template <class Request, class Reply>

@@ -118,7 +118,7 @@ stream_resources(Server& server, Sessions& sessions, Upkeep& upkeep, GrpcCall& c
   sessions.enter(peering->id(), session); // first: there is one at a time
   if (opening.promote_pending) {
     if (const auto outcome = co_await promote(server, *peering, open); !outcome) {
-      sessions.leave(peering->id(), *session, true);
+      sessions.leave(peering->id(), *session, outcome.error);
       co_return GrpcStatus{SY_GRPC_INTERNAL, outcome.error, {}};
     }
   }

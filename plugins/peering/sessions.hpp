@@ -4,10 +4,13 @@
 
 #include <plugins/peering/session.hpp>
 
+#include <algorithm>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace switchyard::peering {
@@ -39,15 +42,32 @@ public:
     entries_[id].session = std::move(session);
   }
 
-  /// `session` has ended, before or after another one came in its place; `failed`: the peering goes
-  /// on.
-  void leave(const std::string& id, const Session& session, bool failed) {
+  /// `session` has ended, before or after another one came in its place; with a `failure` the
+  /// peering goes on.
+  void
+  leave(const std::string& id, const Session& session, std::optional<std::string_view> failure) {
     auto& entry = entries_[id];
-    if (failed) failures_.add();
+    if (failure) failures_.add();
     if (entry.session && entry.session.get() != &session) return;
     entry.session = nullptr;
     if (session.status().has_lastreceive()) entry.last = session.status(); // not only dialled
-    entry.failed = failed;
+    entry.failed = failure.has_value();
+    explain(id, failure.value_or(""));
+  }
+
+  /// More is known of the failure with which its last session has ended. The words may be a peer's.
+  void explain(const std::string& id, std::string_view failure) {
+    const auto found = entries_.find(id);
+    if (found == entries_.end()) return;
+    auto& why = found->second.why = failure.substr(0, kWhyMax);
+    std::ranges::replace_if(
+        why, [](char c) { return c < ' ' || c > '~'; }, '?');
+  }
+
+  /// What its last session has failed by, in ASCII; empty when this leader has seen no failure.
+  [[nodiscard]] std::string why(const std::string& id) const {
+    const auto found = entries_.find(id);
+    return found == entries_.end() ? std::string{} : found->second.why;
   }
 
   /// What was is of no interest any more, but of the peerings with these ids.
@@ -67,7 +87,7 @@ public:
         peering.set_state(messages::FAILING);
       return;
     }
-    const auto& [session, last, failed] = found->second;
+    const auto& [session, last, failed, why] = found->second;
     const bool heard = session && session->status().has_lastreceive();
     const bool given_up = session && session->given_up();
     const auto& status = heard ? session->status() : last;
@@ -80,10 +100,13 @@ public:
   }
 
 private:
+  static constexpr std::size_t kWhyMax = 400;
+
   struct Entry {
     std::shared_ptr<Session> session = nullptr; ///< while it is open
     messages::StreamStatus last = {};           ///< of the last one over which something came
     bool failed = false;
+    std::string why = {};
   };
 
   std::map<std::string, Entry> entries_;

@@ -170,6 +170,7 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   server_.worker().cancel(limit);
   const auto told = end.status.code;
   if (code == peerstream::kOk || told == SY_GRPC_OK || told == SY_GRPC_CANCELLED) co_return code;
+  sessions_.explain(peering.id(), address + ": " + end.status.message);
   // As one that knows no such peering has it.
   const bool unknown = told == SY_GRPC_INVALID_ARGUMENT;
   server_.host().log(
@@ -182,7 +183,8 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
 
 Task<> Upkeep::ended(std::string id, const Session& session, peerstream::Exchange::End end) {
   using Why = peerstream::Exchange::End::Why;
-  sessions_.leave(id, session, end.why == Why::Failed);
+  const auto failed = end.why == Why::Failed;
+  sessions_.leave(id, session, failed ? std::optional{end.status.message()} : std::nullopt);
   if (end.why != Why::Terminated || has_new_secret(id)) co_return;
   messages::PeeringTerminateByIDRequest request;
   request.set_id(id);

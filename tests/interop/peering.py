@@ -12,9 +12,12 @@ import time
 import unittest
 import uuid
 
-from peering_clusters import ACTIVE, FAILING, FOLLOWS, SOON, STEP, TERMINATED, Cluster, Peered, until  # first: it says where the others are
+from peering_clusters import ACTIVE, FAILING, FOLLOWS, PEERING, SOON, STEP, STREAM, TERMINATED, Cluster, Peered, place, until  # first: it says where the others are
 import backups
 import grpc
+import wire
+from echo_client import fields, text_field
+from grpc_calls import tagged, text
 from server import SOAK, command
 
 
@@ -239,6 +242,32 @@ class Operators(Peered):
         self.assertEqual(self.ask(leader, "unexport", "there", *names[1:]), "there gets web\n")
         self.assertEqual(json.loads(self.ask(leader, "unexport", "there", "web", "--json")), {"services": []})
         self.becomes({}, there)
+        entry = {"Datacenter": "dc1", "Kind": "exported-services", "Name": "default"}
+        self.assertNotIn("Name", str(here.call("ConfigEntry.Get", entry)[1]), "an empty one would keep a backup from Consul 1.8")
+        self.ask(leader, "export", "there", "web")
+        self.assertEqual(self.ask(leader, "export", "there", "WEB"), "there gets web\n")
+
+    def test_a_peering_that_fails_says_why(self):
+        here, there = self.sharing()
+        token = here.ask("GenerateToken", PeerName="other").PeeringToken
+        dialled, dials = here.members[0], there.members[0]
+        dialled.server.kill()
+        until(lambda: f"why:        {dialled.external}: " in self.ask(dials, "read", "here"), lambda: self.ask(dials, "read", "here"))
+        self.assertRegex(
+            self.ask(dials, "establish", "other", expected=1, said=token),
+            f'token at {dialled.external}: .*; by the token, a listener with protocol = "grpc.external" and tls = false is there',
+        )
+
+    def test_a_tool_finds_the_schema_of_every_service(self):
+        (member,) = Cluster(self, 1).members
+        member.kill()
+        member.plugins["grpc"]["config"] = {"reflection": ["internal"]}
+        member.start()
+        with tagged(place(member.at), wire.GRPC) as near, grpc.insecure_channel(text(near)) as channel:
+            ask = channel.stream_stream("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")
+            for name in f"{PEERING}.PeeringService", f"{STREAM}.PeerStreamService", "subscribe.StateChangeSubscription":
+                [answer] = ask(iter([text_field(4, name.encode())]), timeout=STEP)  # file_containing_symbol
+                self.assertIn(name.rpartition(".")[2].encode(), fields(answer).get(4, b""), name)  # file_descriptor_response
 
     def test_who_does_not_lead_says_who_does(self):
         cluster = Cluster(self, 3)

@@ -12,7 +12,7 @@ namespace {
 using hashicorp::consul::internal::peering::Peering;
 
 std::string text(const Peering& peering) {
-  return boost::json::serialize(describe(peering, std::chrono::seconds{1'000}));
+  return boost::json::serialize(describe(peering, "", std::chrono::seconds{1'000}));
 }
 
 TEST(PeeringDescribe, OneThatWaitsToBeDialled) {
@@ -46,7 +46,7 @@ TEST(PeeringDescribe, OneThatIsConnected) {
       R"("addresses":["10.0.0.1:8503"],"imported":["web"],"exported":["db"],)"
       R"("heartbeat_s":5,"received_s":1,"sent_s":0})");
   peering.add_manualserveraddresses("west.example:8503");
-  EXPECT_EQ(describe(peering, {}).at("addresses"), boost::json::array{"west.example:8503"});
+  EXPECT_EQ(describe(peering, "", {}).at("addresses"), boost::json::array{"west.example:8503"});
 }
 
 } // namespace
