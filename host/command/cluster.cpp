@@ -176,12 +176,13 @@ ExitCode catch_up(
   }
 }
 
-/// A voter that does not follow may take the majority away, and with it the means to remove it.
+/// A voter that does not follow may take the majority away, and with it the means to remove it. Who
+/// is to have no vote is not waited for beyond its first entries.
 ExitCode try_without_vote(const Target& target, const ClusterOrder& order, bool is_member) {
   std::string why;
   const auto code = with_answer(target, to_add(order, false), [&](const json::object& added) {
-    return catch_up(
-        target, order.id, added.at("index").to_number<std::uint64_t>(), !is_member, why);
+    const auto index = order.nonvoter ? 1 : added.at("index").to_number<std::uint64_t>();
+    return catch_up(target, order.id, index, !is_member, why);
   });
   if (why.empty()) return code;
   const auto refuse = [&](const json::object& removed) {
@@ -278,8 +279,10 @@ ExitCode cluster_add(const Target& target, const ClusterOrder& order) {
               "), which adding does not mend. If it has lost its data, remove it first. " +
               kWhoJoins);
     }
-    if (order.nonvoter || (known && known->voter) || text(peers, "role") != "leader") return add();
+    if ((known && (order.nonvoter || known->voter)) || text(peers, "role") != "leader")
+      return add();
     if (!is_reachable(order.address)) {
+      if (order.nonvoter) return add();
       return report(
           target.output,
           kFailed,

@@ -51,7 +51,7 @@ class ClusterCommand(unittest.TestCase):
             self.assertEqual(len(self.peers(other)["servers"]), 3)
             self.on(other, "remove", first.name, "--yes")
             self.assertEqual(len(self.peers(other)["servers"]), 2)
-            self.on(other, "add", first.name, first.address, "--nonvoter")
+            self.on(other, "add", first.name, first.address, "--nonvoter", "--yes")  # it still has its log
             votes = {server["id"]: server["voter"] for server in self.peers(other)["servers"]}
             self.assertEqual((votes[first.name], len(votes)), (False, 3))
 
@@ -169,8 +169,9 @@ class ClusterCommand(unittest.TestCase):
                 leader.stop()
                 here.start(leader)
                 here.leader()
-            self.assertRegex(self.on(leader, "add", stranger.name, stranger.address, expected=1), "it was not empty.* has not been added")
-            self.assertEqual([server["id"] for server in self.peers(leader)["servers"]], ["s1"])
+            for words in ["--nonvoter"], []:
+                self.assertRegex(self.on(leader, "add", stranger.name, stranger.address, *words, expected=1), "it was not empty.* has not been added")
+                self.assertEqual([server["id"] for server in self.peers(leader)["servers"]], ["s1"])
 
     def test_what_a_server_has_from_an_earlier_term_is_not_held_against_it(self):
         with Cluster(self.directory, [Ours]) as cluster:
