@@ -123,6 +123,7 @@ class Archives(Clustered):
             self.assertEqual((answer["Error"], rest), (b"", b""))
             for each in members:
                 until(lambda each=each: held(each) == {"a/key": VALUE}, "the state that was saved")
+                each.server.wait_for_line("a snapshot has replaced the state")
         self.assertTrue(put(members[0].at, "after", b"3"))
         for each in members:
             until(lambda each=each: held(each) == {"a/key": VALUE, "after": b"3"}, "what was written since")

@@ -179,6 +179,7 @@ void Machine::restored(bool keep) {
   if (!keep) return;
   raft_.durable(applied());
   watches_.replaced(applied());
+  host_.log(SY_LOG_INFO, "a snapshot has replaced the state index=" + std::to_string(applied()));
 }
 
 } // namespace switchyard::catalog
