@@ -185,9 +185,11 @@ private:
     const auto* tls = config_->tls && may_dial ? &*config_->tls : nullptr;
     auto contexts = TlsContexts::load(tls, {});
     if (!contexts) {
+      const auto* const until = trial ? "in its rehearsal" : "until it is swapped";
       write_log(
-          SY_LOG_ERROR,
-          "has no certificates to dial with until it is swapped why=\"" + contexts.error() + '"');
+          trial ? SY_LOG_INFO : SY_LOG_ERROR,
+          std::string{"has no certificates to dial with "} + until + " why=\"" + contexts.error() +
+              '"');
       contexts = TlsContexts::load(nullptr, {});
     }
     for (const auto& loop : loops_) {

@@ -63,6 +63,12 @@ foreach(version good crash_in_activate crash_in_first_health crash_in_serve hang
   string(TOUPPER ${version} macro)
   target_compile_definitions(rehearsed_${version} PRIVATE ${macro})
 endforeach()
+string(JSON rehearsed SET "${rehearsed}" requires "[{\"interface\": \"test.nobody/1\", \"optional\": true}]")
+file(CONFIGURE OUTPUT ${swapped}/rehearsed_user.json CONTENT "${rehearsed}" @ONLY)
+switchyard_add_plugin(rehearsed_user_hangs SOURCES swapped/swapped.c MANIFEST ${swapped}/rehearsed_user.json LINK switchyard_warnings)
+set_target_properties(rehearsed_user_hangs PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${swapped})
+target_compile_definitions(rehearsed_user_hangs PRIVATE HANG_IN_SERVE)
+list(APPEND versions rehearsed_user_hangs)
 # Those whose protocol only a listener leads to.
 foreach(version named untagged)
   string(JSON manifest SET "${manifest}" protocols 0 "{\"name\": \"test.${version}\"}")

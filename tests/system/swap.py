@@ -345,12 +345,14 @@ class Rehearsal(Swap):
     """Versions whose manifest says `rehearse`. Without that, each of the bad ones ends the server or blocks a loop of it."""
 
     OUTLIVE = r"generation \d+ did not outlive its rehearsal: at a trial connection, or when it was stopped, its process ended: "
+    SILENT = r"generation \d+ did not answer a trial connection of protocol test.swapped within \d s"
     BAD = {
         "crash_in_activate": r"a trial of activate\(\) failed: its process ended in activate\(\) by signal 9",
         "crash_in_first_health": r"a trial of health\(\) failed: its process ended in health\(\) by signal 9",
         "crash_in_serve": OUTLIVE + r"(signal \d+|exit code [1-9])",  # a sanitizer may make an exit of it
         "crash_in_stop": OUTLIVE + "signal 9",
-        "hang_in_serve": r"generation \d+ did not answer a trial connection of protocol test.swapped within \d s",
+        "hang_in_serve": SILENT,
+        "user_hangs": SILENT,  # it requires an interface, and so might have failed
     }
 
     def settings(self, name):
