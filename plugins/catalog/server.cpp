@@ -56,6 +56,7 @@ constexpr std::chrono::minutes kSessionsInterval{1};
 
 // What every server of Consul is in the catalog.
 constexpr std::string_view kConsulService = "consul";
+constexpr const char* kNonVoter = "non_voter"; // in its metadata, by Consul's leaders too
 
 /// Of a call that raft has not taken: one that comes while raft is swapped has not begun.
 RaftOutcome not_begun(sy_status status) {
@@ -323,7 +324,7 @@ void Server::register_peer(const consul::ServerHealth& peer) {
   const auto known = services::get(*machine->snapshot(), name, kConsulService);
   auto meta = known ? known->meta : std::nullopt;
   if (!meta) meta.emplace();
-  meta->insert_or_assign("non_voter", peer.voter ? "false" : "true");
+  meta->insert_or_assign(kNonVoter, peer.voter ? "false" : "true");
   meta->insert_or_assign("version", peer.version);
   for (const auto& [key, port] :
        {std::pair{"grpc_port", config_.grpc_port},
@@ -372,9 +373,11 @@ void Server::deregister_others(const std::vector<std::string>& peers) {
     names.insert(fold(name_of(id)));
   const auto state = machine->snapshot();
   for (const auto& [name, service] : services::list_of_name(*state, kConsulService)) {
-    if (service.id != kConsulService || names.contains(name)) continue;
+    const auto by_a_leader =
+        service.id == kConsulService && service.meta && service.meta->contains(kNonVoter);
     const auto node = nodes::get(*state, name);
-    if (!node || !checks::get(*state, name, checks::kSerfHealth)) continue; // an operator's own
+    if (!by_a_leader || names.contains(name) || !node) continue;
+    host_.log(SY_LOG_INFO, "deregistering what is no server any more node=" + node->node);
     consul::DeregisterRequest request;
     request.datacenter = config_.datacenter;
     request.node = node->node;

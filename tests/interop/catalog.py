@@ -11,6 +11,7 @@ import sys
 import tempfile
 import time
 import unittest
+import uuid
 
 from catalog_nodes import CLIENT, LIMIT, SOAK, Clustered  # first: it says where the others are
 import wire
@@ -139,7 +140,7 @@ class Catalog(Clustered):
 
         until(lambda: instances("consul") == {"s1", "s2", "s3"}, "all are registered")
         speaker.ask("Catalog.Register", {"Node": used.name, "SkipNodeUpdate": True, "Service": {"Service": "web"}})
-        speaker.ask("Catalog.Register", {"Node": "elsewhere", "Address": "192.0.2.1", "Service": {"Service": "consul"}})  # an operator's
+        speaker.ask("Catalog.Register", {"ID": str(uuid.uuid4()), "Node": "elsewhere", "Address": "192.0.2.1", "Service": {"Service": "consul"}})  # an agent's own
         for member in bare, used:
             command("cluster", "remove", member.name, "--yes", "--socket", leader.server.socket)
         until(lambda: instances("consul") == {leader.name, "elsewhere"}, "those that were servers are none")
