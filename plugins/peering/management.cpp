@@ -67,12 +67,28 @@ Task<std::optional<GrpcStatus>> other_datacenter(Server& server) {
       {}};
 }
 
-/// Of the answer {"Deleted": bool}; an earlier catalog deletes without a look, and says {}.
-bool was_deleted(std::span<const std::byte> reply) {
-  msgpack::Reader reader{reply};
-  if (reader.map() == 0) return true;
-  reader.skip();
-  return reader.boolean();
+/// The body of a call that does `op` with `entry`, and with the index that it was read at.
+std::vector<std::byte> request_for(const char* op, const consul::ExportedServices& entry) {
+  consul::ConfigEntryRequest request;
+  request.kind = "exported-services";
+  request.op = op;
+  request.entry.bytes.clear();
+  consul::encode(entry, request.entry.bytes);
+  std::vector<std::byte> body;
+  consul::encode_config_entry(request, body);
+  return body;
+}
+
+/// An entry that says nothing would still keep backups from Consul 1.8.
+Task<> drop_empty_exports(Server& server) {
+  const auto entry = consul::decode<consul::ExportedServices>(server.records().exported_services());
+  if (!entry || (entry->services && !entry->services->empty()) ||
+      (entry->meta && !entry->meta->empty()))
+    co_return;
+  auto body = request_for("delete-cas", *entry); // nothing, if somebody has exported since
+  const auto [outcome, _] = co_await server.call_bytes("ConfigEntry.Delete", std::move(body));
+  if (!outcome)
+    server.host().log(SY_LOG_WARN, "exported-services stays, empty why=" + outcome.error);
 }
 
 /// The record of that name, or a new one.
@@ -321,20 +337,14 @@ Task<GrpcResult<Exported>> Management::change_exports(ExportChange change) const
     }
     if (auto wrong = peering::change_exports(entry, change); !wrong.empty())
       co_return invalid(std::move(wrong));
-    consul::ConfigEntryRequest request;
-    request.kind = "exported-services";
-    // With the index that the entry was read at. An empty one would keep backups from Consul 1.8.
-    const auto goes = entry.services->empty() && (!entry.meta || entry.meta->empty());
-    request.op = goes ? "delete-cas" : "upsert-cas";
-    request.entry.bytes.clear();
-    consul::encode(entry, request.entry.bytes);
-    std::vector<std::byte> body;
-    consul::encode_config_entry(request, body);
-    const auto* const method = goes ? "ConfigEntry.Delete" : "ConfigEntry.Apply";
-    const auto [outcome, reply] = co_await server_.call_bytes(method, std::move(body));
+    auto body = request_for("upsert-cas", entry);
+    const auto [outcome, reply] = co_await server_.call_bytes("ConfigEntry.Apply", std::move(body));
     if (!outcome) co_return failed(outcome);
-    if (goes ? was_deleted(reply) : msgpack::Reader{reply}.boolean())
-      co_return exported_to(request.entry.bytes, change.peer);
+    if (!msgpack::Reader{reply}.boolean()) continue;
+    if (entry.services->empty()) co_await drop_empty_exports(server_);
+    std::vector<std::byte> written;
+    consul::encode(entry, written);
+    co_return exported_to(written, change.peer);
   }
   co_return failed({SY_AGAIN, "others keep changing what is exported: ask again"});
 }

@@ -49,7 +49,7 @@ void Session::give_up() {
   silent_ = true;
   if (speaks_) {
     over_ = given_up_ = true;
-    exchange_.fail(peerstream::kUnknown, "the other side takes nothing");
+    exchange_.fail(peerstream::kUnknown, kGivenUp);
     changed_.give();
   }
   spoken_.give();

@@ -83,6 +83,9 @@ public:
   /// What the other side is told by a version of the plugin that goes.
   static constexpr const char* kLeaves = "the server leaves: dial again";
 
+  /// Why one that was given up has failed.
+  static constexpr const char* kGivenUp = "the other side takes nothing";
+
   /// For whoever asks what the stream does.
   [[nodiscard]] const messages::StreamStatus& status() const noexcept { return status_; }
 

@@ -67,7 +67,9 @@ public:
   /// What its last session has failed by, in ASCII; empty when this leader has seen no failure.
   [[nodiscard]] std::string why(const std::string& id) const {
     const auto found = entries_.find(id);
-    return found == entries_.end() ? std::string{} : found->second.why;
+    if (found == entries_.end()) return {};
+    const auto& session = found->second.session;
+    return session && session->given_up() ? Session::kGivenUp : found->second.why;
   }
 
   /// What was is of no interest any more, but of the peerings with these ids.
