@@ -84,6 +84,19 @@ StuckLoop LoopWatch::describe(std::uint32_t loop, milliseconds time) const {
   return {loop, time, boundary->plugin.load(), boundary->function.load()};
 }
 
+std::optional<StuckLoop> LoopWatch::blocked_by(const char* plugin, milliseconds limit) const {
+  for (std::uint32_t index = 0; index < loops_.size(); ++index) {
+    const auto* boundary = loops_[index]->boundary.load();
+    if (boundary == nullptr || boundary->plugin != plugin) continue;
+    const auto turn = std::make_shared<std::promise<void>>();
+    const auto had = turn->get_future();
+    net::post(loops_[index]->loop, [turn] { turn->set_value(); });
+    if (had.wait_for(limit) == std::future_status::timeout && boundary->plugin == plugin)
+      return describe(index, limit);
+  }
+  return std::nullopt;
+}
+
 std::optional<std::uint32_t>
 LoopWatch::first_to_turn(std::chrono::steady_clock::time_point deadline) const {
   struct Race {

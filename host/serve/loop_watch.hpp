@@ -46,6 +46,11 @@ public:
   /// Where `loop` is, for who has waited `time` for it in vain.
   [[nodiscard]] StuckLoop describe(std::uint32_t loop, std::chrono::milliseconds time) const;
 
+  /// A loop that is in a call of `plugin`, and still is when it has been waited for in vain for
+  /// `limit`. The address tells its generation from others: that of InstanceServices::plugin.
+  [[nodiscard]] std::optional<StuckLoop>
+  blocked_by(const char* plugin, std::chrono::milliseconds limit) const;
+
   /// Asks all for a turn, and waits for the first that has one, until `deadline`.
   [[nodiscard]] std::optional<std::uint32_t>
   first_to_turn(std::chrono::steady_clock::time_point deadline) const;

@@ -236,7 +236,8 @@ public:
         [this] { server_.switch_routes(); },
         [this] { return server_.follow_plugins(); },
         [this] { return server_.stuck_loop(); },
-        std::bind_front(&Server::give_trial, &server_)};
+        std::bind_front(&Server::give_trial, &server_),
+        std::bind_front(&Server::blocked_by, &server_)};
     swaps_.emplace(plugins);
     reloads_.emplace(ReloadSurroundings{
         plugins,

@@ -294,6 +294,13 @@ std::optional<std::string> Server::give_trial(
   return std::nullopt;
 }
 
+std::optional<std::string> Server::blocked_by(const Instance& plugin) const {
+  const auto stuck =
+      watch_.blocked_by(plugin.services().plugin.c_str(), config_.limits.control_timeout);
+  if (!stuck) return std::nullopt;
+  return to_string(*stuck);
+}
+
 std::optional<std::string> Server::stuck_loop() const {
   const auto stuck = watch_.stuck();
   if (stuck.empty()) return std::nullopt;

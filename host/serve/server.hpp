@@ -117,6 +117,9 @@ public:
   /// And for tls.certificate: the log says once that it is outdated.
   void look_at_certificate();
 
+  /// A sentence of a loop that does not return from `plugin` within limits.control_timeout.
+  [[nodiscard]] std::optional<std::string> blocked_by(const Instance& plugin) const;
+
   /// A sentence of a loop that look_at_loops() has found stuck, and that still is.
   [[nodiscard]] std::optional<std::string> stuck_loop() const;
 

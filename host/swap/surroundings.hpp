@@ -14,6 +14,7 @@
 
 namespace switchyard::host {
 
+class Instance;
 class PluginSet;
 class SwapRecords;
 struct ServedCode;
@@ -45,6 +46,11 @@ struct SwapSurroundings {
       FileDescriptor socket,
       std::chrono::milliseconds limit)>
       give_trial{};
+
+  /// A sentence of a loop that is in a call of `plugin`, and does not return from it within
+  /// limits.control_timeout.
+  std::function<std::optional<std::string>(const Instance& plugin)> blocked_by =
+      [](const Instance&) { return std::nullopt; };
 };
 
 } // namespace switchyard::host

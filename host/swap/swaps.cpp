@@ -334,7 +334,7 @@ void Swaps::Swap::watch(Clock::time_point over, Clock::duration interval) {
   });
 }
 
-/// Whether the new one is well, by what it says and by what becomes of its connections.
+/// Whether the new one is well, by what it says and by what becomes of its loops and connections.
 OrRefusal<void> Swaps::Swap::judge(bool last) {
   auto& fresh = in_canary() ? *plugin_.candidate() : plugin_.serving();
   const auto number = std::to_string(generation_);
@@ -347,6 +347,8 @@ OrRefusal<void> Swaps::Swap::judge(bool last) {
     hung_ = well.error().code == CallHung;
     return refuse(NotWell, plugin_.name(), {number, time, event, well.error().text});
   }
+  if (const auto stuck = swaps_.around.blocked_by(fresh))
+    return refuse(NotWell, plugin_.name(), {number, time, event, *stuck});
   const auto account = account_of(fresh).since(as_canary_);
   const auto before = in_canary() ? canary_->control() : account_of(*plugin_.warm());
   const auto limit = swaps_.around.config.swap.errors;

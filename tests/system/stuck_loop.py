@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 import wire
-from process import START
+from process import START, Process
 from server import BINARY, SANITIZED, Server, command, configuration
 from swap import SWAPPED, Swap, setUpModule, tearDownModule, version  # noqa: F401
 
@@ -121,6 +121,22 @@ class StuckLoop(Swap):
             gate.open("w").close()
             with wire.dial(self.server.address) as connection:
                 wire.ping(connection, opening=bytes([wire.RPC]))
+
+
+class InTheWindow(Swap):
+    def test_a_version_that_blocks_a_loop_is_taken_back(self):
+        limits = {"control_timeout": "4s" if SANITIZED else "2s"}
+        for words, result in ([], "rolled back"), (["--canary", "50", "--canary-for", "1m"], "failed"):
+            with self.subTest(result):
+                server = Server(plugins={"swapped": {"library": version("swapped_good")}}, swap={"window": "1m", "health_interval": "50ms"}, limits=limits)
+                self.addCleanup(server.scratch.cleanup)
+                self.addCleanup(server.kill)
+                swap = Process([BINARY, "plugin", "swap", "swapped", version("swapped_hang_in_serve"), *words, "--json", "--socket", server.socket])
+                self.addCleanup(swap.kill)
+                swap.wait_for_line("canary begun|window_ms")
+                wire.send(self.enterContext(wire.dial(server.address)), bytes([SWAPPED]))
+                server.wait_for_line(rf"swap {result} generation=2 .*was not well .*a call of plugin swapped does not return \(serve\(\)\)")
+                self.assertEqual(self.plugin(server, "swapped")["generation"], 1)
 
 
 class Unwell(Swap):
