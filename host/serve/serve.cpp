@@ -6,6 +6,9 @@
 #include <proto/sniff/tag.hpp>
 
 #include <boost/asio/co_spawn.hpp>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 
 #include <memory>
 #include <unistd.h>
@@ -27,9 +30,15 @@ struct Way {
 using Found = boost::system::result<Way, CloseReason>;
 
 net::awaitable<sy_status> accept_tls(Connection& connection, ssl_ctx_st* context) {
-  return handshake(
+  const auto status = co_await handshake(
       connection,
       std::make_unique<TlsSession>(context, connection.socket(), TlsSession::Role::Server));
+  // In TLS 1.3 the client's Finished is the last word, for no ticket follows. One without
+  // TCP_NODELAY would hold its first request back for the 40 ms of a delayed ACK; tcp(7).
+  const int now = 1;
+  if (status == SY_OK)
+    ::setsockopt(connection.socket(), IPPROTO_TCP, TCP_QUICKACK, &now, sizeof now);
+  co_return status;
 }
 
 /// By what `look_up`, a function of RouteTable, finds for `key` now.
