@@ -420,6 +420,7 @@ void take_no_more_signals() noexcept {
 
 int run(const Config& config, const Complain& complain) {
   std::signal(SIGPIPE, SIG_IGN); // a peer that has gone is an error code of the write
+  std::signal(SIGXFSZ, SIG_IGN); // and so is a file beyond `ulimit -f`
   const SignalStack for_crashes; // this thread calls into plugins for the command line
   Log log{
       log_level(config.host.log_level), log_format(STDERR_FILENO, std::getenv("JOURNAL_STREAM"))};
