@@ -314,7 +314,10 @@ void Server::start_accepting(LoopStages& loop, const Listening& listening) {
     if (!listening.fresh(i)) continue;
     acceptor->start(
         [this, &loop, of = acceptor.get()](Accepted taken) { serve(taken, *of, loop, limit_); },
-        [&loop](const LoopStages::Peer& peer) { loop.refuse(CloseReason::AtCapacity, peer); });
+        [&loop](const LoopStages::Peer& peer) {
+          loop.refuse(
+              CloseReason::AtCapacity, peer, "no descriptor is left (LimitNOFILE, ulimit -n)");
+        });
   }
 }
 

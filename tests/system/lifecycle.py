@@ -271,6 +271,7 @@ class Shortage(unittest.TestCase):
             status = server.status()["connections"]
             self.assertEqual(status["closed"]["at_capacity"], 200 - len(served))
             self.assertEqual(status["open"], len(served))
+            server.wait_for_line("reason=at_capacity .*no descriptor is left")
             for connection in served:
                 wire.ping(connection)
             held.close()
