@@ -3,6 +3,7 @@ itself, served by the real server, and replaced while a connection is open."""
 
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
@@ -15,6 +16,7 @@ sys.path.insert(0, str(HERE.parent / "system"))
 import outside_build
 import server
 import wire
+from process import settles
 
 CMAKE = {"plugin": "build/hello.so", "build": [
     ["cmake", "-G", "Ninja", "-S", ".", "-B", "build", "-DCMAKE_COMPILE_WARNING_AS_ERROR=ON"], ["cmake", "--build", "build"],
@@ -82,6 +84,15 @@ class Templates(unittest.TestCase):
                 self.assertEqual(ask(new, b"cid"), b"hello, cid\n")
             states = {g["generation"]: g["state"] for g in running.status()["plugins"][0]["generations"]}
             self.assertEqual(states[2], "serving")
+            with wire.dial(running.address) as newcomer, wire.dial(running.address) as silent:
+                self.assertTrue(settles(lambda: running.status()["plugins"][0]["generations"][0]["connections"] == 2))
+                idle = wire.dial(running.address)
+                self.assertEqual(ask(idle, b"dan"), b"hello, dan\n")
+                running.signal(signal.SIGTERM)
+                self.assertEqual(wire.read_to_end(idle), b"", "the drain has begun")
+                self.assertEqual(ask(newcomer, b"eve"), b"hello, eve\n")
+                self.assertEqual(wire.read_to_end(silent), b"")
+                idle.close()
             old.close()
 
     def test_c(self):

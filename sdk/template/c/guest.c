@@ -7,6 +7,7 @@
 #include <time.h>
 
 #define PATIENCE UINT64_C(60000000000) /* ns a guest may say nothing, or read nothing */
+#define LAST_CALL UINT64_C(1000000000) /* ns a newcomer has for its first word in a drain */
 #define WAIT_LIMIT 5                   /* seconds */
 
 struct guest {
@@ -16,6 +17,7 @@ struct guest {
   sy_connection* connection;
   sy_timer* timer; /* ends the patience */
   int answering;   /* a write is in flight */
+  int greeted;     /* once at least */
   size_t size;     /* of what it has said and not been answered */
   char said[GREETING_LINE_MAX];
   char answer[GREETING_MAX];
@@ -56,12 +58,12 @@ static void patience_ends(void* context) {
 }
 
 /* Begins the patience anew. 0: it could not, and the guest has left. */
-static int be_patient(guest* guest) {
+static int be_patient(guest* guest, uint64_t patience) {
   sy_instance* const instance = guest->room->instance;
   const sy_loops* const loops = instance->loops;
   if (guest->timer != NULL) loops->stop_timer(instance->host, guest->timer);
   guest->timer = NULL;
-  const uint64_t due = loops->now(instance->host) + PATIENCE;
+  const uint64_t due = loops->now(instance->host) + patience;
   if (loops->start_timer(instance->host, due, patience_ends, guest, &guest->timer) == SY_OK) {
     return 1;
   }
@@ -84,7 +86,7 @@ static void hear_more(guest* guest) {
     leave(guest, SY_CLOSE_PROTOCOL_ERROR);
   } else if (guest->room->closing && guest->size == 0) {
     leave(guest, SY_CLOSE_DRAINED);
-  } else if (be_patient(guest)) {
+  } else if (be_patient(guest, PATIENCE)) {
     sy_connection* const from = guest->connection;
     char* const into = guest->said + guest->size;
     const size_t space = sizeof guest->said - guest->size;
@@ -115,8 +117,8 @@ static void listen_to(guest* guest) {
   const sy_bytes answer = {guest->answer, greeting_answer(guest->said, line, guest->answer)};
   guest->size -= line;
   memmove(guest->said, guest->said + line, guest->size);
-  if (!be_patient(guest)) return;
-  guest->answering = 1;
+  if (!be_patient(guest, PATIENCE)) return;
+  guest->answering = guest->greeted = 1;
   sy_connection* const to = guest->connection;
   if (to->api->write(to, &answer, 1, answered, guest) != SY_OK) leave(guest, SY_CLOSE_PEER_GONE);
 }
@@ -150,7 +152,12 @@ static void let_finish(void* context) {
   room->closing = 1;
   for (guest *at = room->first, *next; at != NULL; at = next) {
     next = at->next;
-    if (!at->answering && at->size == 0) leave(at, SY_CLOSE_DRAINED);
+    if (at->answering || at->size != 0) continue;
+    if (at->greeted) {
+      leave(at, SY_CLOSE_DRAINED);
+    } else { /* its first line is on its way */
+      be_patient(at, LAST_CALL);
+    }
   }
   count_down(instance, &instance->visits);
 }

@@ -13,6 +13,7 @@ using namespace switchyard;
 namespace {
 
 constexpr auto kPatience = 60s; ///< a guest may say nothing, or read nothing
+constexpr auto kLastCall = 1s;  ///< a newcomer has for its first word in a drain
 constexpr auto kWaitLimit = 5s;
 
 } // namespace
@@ -35,6 +36,11 @@ void Guest::end(sy_close_reason why) noexcept {
   ending_ = true;
   reason_ = why;
   connection_.cancel(); // talk() goes on with SY_CANCELLED, later
+}
+
+void Guest::let_finish() noexcept {
+  if (answering_ || !said_.empty()) return;
+  if (greeted_ || patience_.start(loops_.now() + kLastCall)) end(SY_CLOSE_DRAINED);
 }
 
 Task<> Guest::talk() {
@@ -64,7 +70,7 @@ Task<> Guest::answer() {
   const auto text = greeting(line);
   said_.erase(0, line.size());
   if (patience_.start(loops_.now() + kPatience)) co_return end(SY_CLOSE_DRAINED);
-  answering_ = true;
+  answering_ = greeted_ = true;
   const auto written = co_await connection_.write(std::as_bytes(std::span{text}));
   answering_ = false;
   if (written.error && !ending_) end(SY_CLOSE_PEER_GONE);
@@ -99,9 +105,8 @@ void Guests::drain(DrainDone done) {
   }
   visit_rooms([](Room& room) {
     room.closing = true;
-    for (auto& guest : room.guests) {
-      if (guest.idle()) guest.end(SY_CLOSE_DRAINED);
-    }
+    for (auto& guest : room.guests)
+      guest.let_finish();
   });
   count_down(guests_);
 }

@@ -67,8 +67,9 @@ public:
   /// Ends what it waits for, and so the conversation.
   void end(sy_close_reason why) noexcept;
 
-  /// True while it waits for the first byte of a line.
-  [[nodiscard]] bool idle() const noexcept { return !answering_ && said_.empty(); }
+  /// Ends it if it waits for the first byte of a line; a newcomer's is on its way, and has a
+  /// moment.
+  void let_finish() noexcept;
 
 private:
   switchyard::Task<> talk();
@@ -83,6 +84,7 @@ private:
   sy_close_reason reason_ = SY_CLOSE_FINISHED;
   bool ending_ = false;
   bool answering_ = false;
+  bool greeted_ = false; ///< once at least
   std::string said_;
   std::list<Guest>::iterator at_;
   switchyard::Task<> talk_; // last: its frame uses the others

@@ -14,6 +14,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 const PATIENCE: u64 = 60_000_000_000; // ns a guest may say nothing, or read nothing
+const LAST_CALL: u64 = 1_000_000_000; // ns a newcomer has for its first word in a drain
 const WAIT_LIMIT: Duration = Duration::from_secs(5);
 
 /// Why a guest has to leave.
@@ -25,6 +26,7 @@ struct Guest {
     connection: *mut Connection,
     timer: *mut Timer, // ends the patience
     answering: bool,   // a write is in flight
+    greeted: bool,     // once at least
     said: [u8; LINE_MAX],
     size: usize, // of what it has said and not been answered
     answer: Vec<u8>,
@@ -98,6 +100,7 @@ impl Guests {
             connection,
             timer: null_mut(),
             answering: false,
+            greeted: false,
             said: [0; LINE_MAX],
             size: 0,
             answer: Vec::new(),
@@ -178,8 +181,9 @@ impl Guest {
         self.answer = greeting(&self.said[..line]);
         self.said.copy_within(line..self.size, 0);
         self.size -= line;
-        self.be_patient()?;
+        self.be_patient(PATIENCE)?;
         self.answering = true;
+        self.greeted = true;
         let answer = Bytes { data: self.answer.as_ptr().cast(), size: self.answer.len() };
         let context = self as *mut Guest as *mut c_void;
         let api = unsafe { &*(*self.connection).api };
@@ -196,7 +200,7 @@ impl Guest {
         if self.closing() && self.size == 0 {
             return Err(abi::CLOSE_DRAINED);
         }
-        self.be_patient()?;
+        self.be_patient(PATIENCE)?;
         let context = self as *mut Guest as *mut c_void;
         let space = &mut self.said[self.size..];
         let (into, size) = (space.as_mut_ptr().cast(), space.len());
@@ -208,14 +212,14 @@ impl Guest {
     }
 
     /// Begins the patience anew.
-    fn be_patient(&mut self) -> Left {
+    fn be_patient(&mut self, patience: u64) -> Left {
         let context = self as *mut Guest as *mut c_void;
         let (host, loops) = (self.all().host, unsafe { &*self.all().loops });
         if !self.timer.is_null() {
             unsafe { (loops.stop_timer)(host, self.timer) };
             self.timer = null_mut();
         }
-        let due = unsafe { (loops.now)(host) } + PATIENCE;
+        let due = unsafe { (loops.now)(host) } + patience;
         let timer = addr_of_mut!(self.timer);
         match unsafe { (loops.start_timer)(host, due, patience_ends, context, timer) } {
             abi::OK => Ok(()),
@@ -283,21 +287,23 @@ unsafe extern "C" fn patience_ends(context: *mut c_void) {
 }
 
 unsafe extern "C" fn let_finish(context: *mut c_void) {
-    send_away(context.cast(), |guest| !guest.answering && guest.size == 0);
+    send_away(context.cast(), |guest| match (guest.answering || guest.size != 0, guest.greeted) {
+        (true, _) => Ok(()),
+        (false, true) => Err(abi::CLOSE_DRAINED),
+        (false, false) => guest.be_patient(LAST_CALL), // its first line is on its way
+    });
 }
 
 unsafe extern "C" fn throw_out(context: *mut c_void) {
-    send_away(context.cast(), |_| true);
+    send_away(context.cast(), |_| Err(abi::CLOSE_DRAINED));
 }
 
-unsafe fn send_away(room: *const Room, who: fn(&Guest) -> bool) {
+unsafe fn send_away(room: *const Room, what: fn(&mut Guest) -> Left) {
     let inside = (*room).inside.get();
     (*inside).closing = true;
     for at in (0..(*inside).guests.len()).rev() {
         let guest = (&(*inside).guests)[at]; // from the end: what takes a free place has been seen
-        if who(&*guest) {
-            leave(guest, abi::CLOSE_DRAINED);
-        }
+        step(guest, what);
     }
     (*(*room).all).count_down(|counts| counts.visits -= 1);
 }
