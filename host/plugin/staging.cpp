@@ -369,7 +369,10 @@ std::string refusal_of(const PluginSource& library, const PluginConfig& plugin) 
   const auto bytes = std::as_bytes(std::span{text});
   const auto trusted = judge_trust(
       plugin.name,
-      {library.path, bytes, sha256.hex(), read_signature(library.path)},
+      {library.path,
+       bytes,
+       sha256.hex(),
+       library.signature ? *library.signature : read_signature(library.path)},
       {plugin.sha256, library.place, plugin.trusted_keys});
   if (!trusted) return trusted.error().text;
   const auto verified = verify_plugin(plugin.name, library.path, bytes, plugin.isolation);

@@ -335,14 +335,19 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
 }
 
 /// Then it needs no new generation, of which exclusive plugins could not all have one. With
-/// another signature it does: that is what its copy will be kept with.
+/// another signature it does, for that is what its copy will be kept with; but an exclusive one not
+/// while the signature that it came with is trusted too.
 bool Reloads::Reload::only_keys_differ(const Generations& known, const PluginConfig& wanted) const {
   auto now = *std::ranges::find(config().plugins, wanted.name, &PluginConfig::name);
   now.trusted_keys = wanted.trusted_keys;
   const auto& serving = known.serving();
   const auto file = source_of(next_.host, wanted);
-  return now == wanted && serving.state() == PluginState::Serving &&
-         sha256_of(file) == serving.sha256() && read_signature(file) == serving.signature();
+  if (now != wanted || serving.state() != PluginState::Serving ||
+      sha256_of(file) != serving.sha256())
+    return false;
+  if (read_signature(file) == serving.signature()) return true;
+  return serving.manifest()->exclusive &&
+         refusal_of({wanted.name, file, {}, serving.signature()}, wanted).empty();
 }
 
 /// The files of the keys may hold others by now, under the same names. Empty: it is trusted.

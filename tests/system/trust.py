@@ -5,6 +5,7 @@ import subprocess
 import unittest
 
 from server import command
+from swap import VERSIONS
 from versions import VersionCase
 
 
@@ -92,6 +93,21 @@ class Trust(VersionCase):
         self.ask("reload")
         self.swap(self.other)
         self.ask("plugin", "rollback", "swapped")  # to a copy that has the new signature
+        process.stop()
+
+    def test_an_exclusive_plugin_that_is_signed_anew_first_needs_no_generation_for_one_more_key(self):
+        self.good = self.install(VERSIONS / "exclusive_good.so", self.good.name)
+        config = {"file": self.directory / "counter"}
+        self.sign_all_with_a_new_key()
+        old = (self.directory / "trusted.pem").rename(self.directory / "old.pem")
+        self.write(host={"trusted_keys": [str(old)]}, config=config)
+        process = self.start()
+        key, new = self.trust_a_new_key()
+        command("plugin", "sign", self.good, "--key", key)
+        for keys, generation in ([old, new], 1), ([new], 2):
+            self.write(host={"trusted_keys": [str(each) for each in keys]}, config=config)
+            self.ask("reload")
+            self.assertEqual(self.plugin()["generation"], generation)
         process.stop()
 
     def test_signatures(self):
