@@ -307,8 +307,8 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   if (!judged && !changed) { // nobody has asked for it: see why_it_stays()
     known->discard();
     warnings_.push_back(
-        "plugin " + wanted.name +
-        " stays, although its file is another now: " + judged.error().text);
+        "plugin " + wanted.name + " stays, although its file is another now: " +
+        judged.error().text + std::string{kNextStartTakesIt});
     return std::nullopt;
   }
   fresh_.push_back({&wanted, known, &generation, joins, !changed});

@@ -3,6 +3,8 @@
 #include <host/plugin/refusal.hpp>
 #include <host/swap/surroundings.hpp>
 
+#include <string_view>
+
 namespace switchyard::host {
 
 class Generations;
@@ -23,6 +25,10 @@ may_follow(const Generations& plugin, const PluginSet& plugins, bool with_canary
 /// configuration, and whether it starts, and perhaps answers, as far as it can do that alone.
 [[nodiscard]] OrRefusal<void>
 try_out(const SwapSurroundings& around, const SwapConfig& limits, Instance& fresh);
+
+/// Follows the refusal of a file that plugins.toml names: no start rehearses what it loads.
+inline constexpr std::string_view kNextStartTakesIt =
+    "; the next start would take this file: put back the one that serves";
 
 /// The candidate of `plugin`, which has started, begins its work; an exclusive one by `hand_over`
 /// (else null). It has everything that others have registered, or is refused.

@@ -1,5 +1,6 @@
 #include <host/plugin/plugin_set.hpp>
 #include <host/plugin/staging.hpp>
+#include <host/plugin/verify.hpp>
 #include <host/services/services.hpp>
 #include <host/swap/admission.hpp>
 #include <host/swap/canary.hpp>
@@ -134,6 +135,7 @@ private:
   void fail(SwapEvent event, const Refusal& why);
   void flip_back();
   bool keeps(Instance& unwanted, bool followed);
+  [[nodiscard]] std::string left_for_the_next_start(const Refusal& why) const;
   void end(const Refusal& why);
 
   State& swaps_;
@@ -146,6 +148,7 @@ private:
   std::string version_;
   Clock::time_point begun_ = Clock::now(); ///< the phase
   HandOver hand_over_{plugin_};
+  bool tried_ = false; ///< its code has been run
   bool exclusive_ = false;
   bool rollback_ = false;
   std::chrono::microseconds pause_{0}; ///< in which nobody served
@@ -189,7 +192,9 @@ OrRefusal<void> Swaps::Swap::perform() {
     exclusive_ = HandOver::needed(plugin_);
     return may_follow(plugin_, swaps_.around.plugins, canary_.has_value());
   }
-  case SwapPhase::Probe: return try_out(swaps_.around, swaps_.around.config.swap, *candidate);
+  case SwapPhase::Probe:
+    tried_ = true;
+    return try_out(swaps_.around, swaps_.around.config.swap, *candidate);
   case SwapPhase::Start: return candidate->stand_by();
   case SwapPhase::Activate: return begin_work(plugin_, exclusive_ ? &hand_over_ : nullptr);
   case SwapPhase::Health: return prove_well(*candidate);
@@ -390,8 +395,19 @@ bool Swaps::Swap::keeps(Instance& unwanted, bool followed) {
   return true;
 }
 
+/// A clause where the file that has failed in a trial is the configured one, as after an upgrade.
+std::string Swaps::Swap::left_for_the_next_start(const Refusal& why) const {
+  if (!tried_ || on_trial_ || why.code == ServerEnds || origin_.on_command || origin_.copy ||
+      !plugin_.config().swapped.empty())
+    return {};
+  const auto& serving = plugin_.serving();
+  const auto found = sha256_of(source_of(swaps_.around.config.host, origin_.config));
+  if (serving.state() != PluginState::Serving || !found || found == serving.sha256()) return {};
+  return std::string{kNextStartTakesIt};
+}
+
 void Swaps::Swap::end(const Refusal& why) {
-  if (phase_ == SwapPhase::Failed) reply_.end(failure(why.text));
+  if (phase_ == SwapPhase::Failed) reply_.end(failure(why.text + left_for_the_next_start(why)));
   const auto& log = swaps_.around.services.log;
   const auto bad = phase_ != SwapPhase::Committed;
   log.write(

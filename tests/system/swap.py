@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import resource
 import shutil
 import subprocess
 import tempfile
@@ -374,6 +375,21 @@ class Rehearsal(Swap):
             self.assertEqual(server.status()["stuck_loops"], [])
             settles(lambda: server.descriptors() == descriptors)
             self.assertEqual(server.descriptors(), descriptors)
+
+    def test_who_has_installed_such_a_file_is_told_of_the_next_start(self):
+        shutil.copy(version("swapped_good"), version("installed"))
+        with Server(**self.settings("installed")) as server:
+            self.assertNotIn("next start", self.refused(server, "swapped", version("rehearsed_crash_in_activate")))
+            shutil.copy(version("rehearsed_crash_in_activate"), version("installed"))
+            for words, expected in (("plugin", "swap", "swapped"), 1), (("reload",), 0):
+                self.assertIn("the next start would take this file", command(*words, "--socket", server.socket, expected=expected))
+
+    def test_a_limit_on_the_size_of_files_refuses_the_swap(self):
+        with Server(**self.settings("swapped_good")) as server:
+            limits = resource.prlimit(server.pid, resource.RLIMIT_FSIZE)
+            resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (1000, limits[1]))
+            self.assertIn("File too large", self.refused(server, "swapped", version("rehearsed_good")))
+            resource.prlimit(server.pid, resource.RLIMIT_FSIZE, limits)
 
     def test_a_plan_and_a_reload_find_it_too(self):
         with Server(**self.settings("swapped_good")) as server:
