@@ -63,7 +63,7 @@ constexpr std::array kSentences{
     Sentence{
         PinDiffers,
         "{} has sha256 {}, but at {} sha256 says {}: install the file that is meant, or correct "
-        "that"},
+        "that; a server that runs takes another sha256, and its file, by a reload alone"},
     Sentence{KeyUnusable, "key {} of host.trusted_keys cannot be used: {}"},
     Sentence{
         SignatureMissing,

@@ -91,7 +91,8 @@ TEST_F(Trust, Table) {
        {pin, "p:1", {}},
        kBytes,
        "/x.so has sha256 " + kDigest + ", but at p:1 sha256 says " + pin +
-           ": install the file that is meant, or correct that"},
+           ": install the file that is meant, or correct that; a server that runs takes another "
+           "sha256, and its file, by a reload alone"},
       {"signed", good, {"", "", {key}}, kBytes, ""},
       {"signed by one of them", good, {"", "", {other, key}}, kBytes, ""},
       {"signed and pinned otherwise",
@@ -99,7 +100,8 @@ TEST_F(Trust, Table) {
        {pin, "p:1", {key}},
        kBytes,
        "/x.so has sha256 " + kDigest + ", but at p:1 sha256 says " + pin +
-           ": install the file that is meant, or correct that"},
+           ": install the file that is meant, or correct that; a server that runs takes another "
+           "sha256, and its file, by a reload alone"},
       {"unsigned",
        "",
        {"", "", {key}},
