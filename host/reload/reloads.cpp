@@ -244,7 +244,8 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
     const auto wanted = std::ranges::find(next_.plugins, plugin.name, &PluginConfig::name);
     if (plugin.swapped.empty() || wanted == next_.plugins.end()) continue;
     const auto sha256 = plugins().find(plugin.name)->serving().sha256();
-    if (sha256_if_trusted(source_of(next_.host, *wanted), *wanted) == sha256) {
+    const auto configured = sha256_if_trusted(source_of(next_.host, *wanted), *wanted);
+    if (configured == sha256) {
       wanted->swapped = plugin.swapped; // no generation is needed for that
       named_.push_back(plugin.name);
     } else if (swapped_ == Swapped::Keep) {
@@ -254,11 +255,14 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
           " keeps the version that plugin swap has brought; \"switchyard plugin swap " +
           plugin.name + "\" takes \"" + wanted->library + '"');
     } else if (swapped_ == Swapped::Ask) {
+      const auto held =
+          reloads_.around.plugins.records.held_against(plugin.name, configured.value_or(""));
       asked.push_back(
           next_.at(wanted->place) + ": plugin." + plugin.name +
           ": plugin swap has put another version (sha256 " + sha256.substr(0, 16) +
           "…) in the place of \"" + wanted->library +
-          "\": reload with --keep to keep it, or with --discard to take what the file says");
+          "\": reload with --keep to keep it, or with --discard to take what the file says" +
+          (held ? "; " + *held : ""));
     }
   }
   if (asked.empty()) return std::nullopt;
@@ -313,6 +317,9 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   }
   fresh_.push_back({&wanted, known, &generation, joins, !changed});
   if (auto fault = at(wanted, judged)) return fault;
+  if (const auto held =
+          reloads_.around.plugins.records.held_against(wanted.name, generation.sha256()))
+    warnings_.push_back("plugin " + wanted.name + ": " + *held);
   auto& change = change_of(wanted.name);
   change.to = generation.manifest()->version;
   if (const auto* before = joins ? nullptr : known->serving().manifest(); before != nullptr)

@@ -27,6 +27,10 @@ std::string short_hash(const KeptVersion& version) {
   return version.sha256.substr(0, 16);
 }
 
+std::string times(std::uint32_t count) {
+  return std::to_string(count) + (count == 1 ? " time" : " times");
+}
+
 /// The version that the next start uses.
 const KeptVersion& in_use(const SwapRecord& record) {
   return record.quarantined ? *record.before : record.now;
@@ -125,12 +129,18 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
     const auto about = "plugin " + plugin.name + ": version " + in_use(record).version +
                        " (sha256 " + short_hash(in_use(record)) + ')';
     if (const auto why = outdated(record, plugin); !why.empty()) {
-      sentences.push_back(about + ", which plugin swap has brought, is not used any more: " + why);
+      sentences.push_back(
+          about + ", which plugin swap has brought, is not used any more: " + why +
+          (record.quarantined ? "; so no quarantine holds, and what plugins.toml says is started"
+                              : ""));
       unused_.insert(plugin.name);
     } else {
       sentences.push_back(
           about + " is started in the place of \"" + plugin.library + "\", as " + data_dir_ +
-          "/swapped.json says; \"switchyard plugin swap " + plugin.name + "\" goes back to that");
+          "/swapped.json says; \"switchyard plugin swap " + plugin.name + "\" goes back to that" +
+          (record.quarantined && record.now.configured
+               ? ", which was quarantined for crashing the server"
+               : ""));
       plugin.swapped = in_place(record);
     }
   }
@@ -164,7 +174,7 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
   if (record == known) return std::nullopt;
   auto about = "plugin " + crash.plugin + ": version " + record.now.version + " (sha256 " +
                short_hash(record.now) + "), which plugin swap has brought, has crashed " +
-               std::to_string(record.crashes) + (record.crashes == 1 ? " time" : " times");
+               times(record.crashes);
   if (quarantined) {
     about += ": it is quarantined and " + record.before->version + " (sha256 " +
              short_hash(*record.before) + ") is used; the next plugin swap lifts that";
@@ -298,12 +308,13 @@ json::object SwapRecords::describe(std::string_view plugin) const {
     object["source"] = used.source;
     object["version"] = used.version;
     object["sha256"] = used.sha256;
+    if (record.on_trial) object["on_trial"] = record.on_trial->version;
   }
   if (record.crashes != 0) object["crashes"] = record.crashes;
   if (record.quarantined) {
     object["quarantined"] = "version " + record.now.version + " (sha256 " + short_hash(record.now) +
-                            ") has crashed " + std::to_string(record.crashes) +
-                            " times and is quarantined; the next plugin swap lifts that";
+                            ") has crashed " + times(record.crashes) +
+                            " and is quarantined; the next plugin swap lifts that";
   }
   return object;
 }

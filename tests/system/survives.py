@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """What outlives the process of versions that were swapped in."""
 
+import hashlib
 import signal
 import unittest
 
@@ -401,7 +402,11 @@ class Crashes(VersionCase):
             self.assertEqual(self.crash(process), -signal.SIGILL)
             process = self.start()
         self.assertEqual(self.plugin()["sha256"], good)
+        for said in process.log, self.ask("reload", expected=1), self.ask("reload", "--discard", "--dry-run"):
+            self.assertIn("was quarantined for crashing the server", said, "whoever is shown the way back to it")
         process.stop()
+        self.write(sha256=hashlib.sha256(self.bad.read_bytes()).hexdigest())
+        self.assertIn("so no quarantine holds", command("check", "--config", self.file))
 
     def test_within_the_window_quarantine_at_once(self):
         self.window = "60s"
@@ -410,6 +415,7 @@ class Crashes(VersionCase):
         good = self.plugin()["sha256"]
         self.install(self.bad, self.good.name)
         self.ask("plugin", "swap", "swapped")
+        self.assertRegex(self.ask("plugin", "why", "swapped"), r"next start +1\.0\.0 from")
         self.assertEqual(self.crash(process), -signal.SIGILL)
         process = self.start()
         self.assertIn("has crashed 1 time: it is quarantined", process.log)
