@@ -50,7 +50,7 @@ def run(folder, *command):
 def serving(plugin, isolation="none"):
     plugin.chmod(0o644)  # as umask 022 makes it
     listener = {"name": "hello", "address": "127.0.0.1:0", "protocol": "hello"}
-    return server.Server(plugins={"hello": {"library": str(plugin), "isolation": isolation}}, listeners=[listener])
+    return server.Server(plugins={"hello": {"library": str(plugin), "isolation": isolation}}, listeners=[listener], host={"loops": 1})
 
 
 def ask(connection, name):

@@ -54,7 +54,7 @@ static void leave(guest* guest, sy_close_reason reason) {
 static void patience_ends(void* context) {
   guest* const self = context;
   self->timer = NULL; /* a timer that has fired is gone */
-  leave(self, SY_CLOSE_TIMED_OUT);
+  leave(self, self->room->closing && !self->greeted ? SY_CLOSE_DRAINED : SY_CLOSE_TIMED_OUT);
 }
 
 /* Begins the patience anew. 0: it could not, and the guest has left. */

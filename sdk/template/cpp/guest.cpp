@@ -23,8 +23,7 @@ Guest::Guest(Guests& all, Room& room, const Loops& loops, Connection connection)
       room_{room},
       loops_{loops},
       connection_{std::move(connection)},
-      patience_{
-          loops, [](void* self) { static_cast<Guest*>(self)->end(SY_CLOSE_TIMED_OUT); }, this},
+      patience_{loops, [](void* self) { static_cast<Guest*>(self)->lose_patience(); }, this},
       talk_{talk()} {}
 
 void Guest::begin(std::list<Guest>::iterator at) {
@@ -36,6 +35,10 @@ void Guest::end(sy_close_reason why) noexcept {
   ending_ = true;
   reason_ = why;
   connection_.cancel(); // talk() goes on with SY_CANCELLED, later
+}
+
+void Guest::lose_patience() noexcept {
+  end(room_.closing && !greeted_ ? SY_CLOSE_DRAINED : SY_CLOSE_TIMED_OUT);
 }
 
 void Guest::let_finish() noexcept {

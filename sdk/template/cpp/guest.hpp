@@ -72,6 +72,7 @@ public:
   void let_finish() noexcept;
 
 private:
+  void lose_patience() noexcept;
   switchyard::Task<> talk();
   switchyard::Task<> answer();
   static void ended(void* self, std::exception_ptr thrown);

@@ -282,7 +282,7 @@ unsafe extern "C" fn answered(context: *mut c_void, status: Status, _transferred
 unsafe extern "C" fn patience_ends(context: *mut c_void) {
     step(context.cast(), |guest| {
         guest.timer = null_mut(); // a timer that has fired is gone
-        Err(abi::CLOSE_TIMED_OUT)
+        Err(if guest.closing() && !guest.greeted { abi::CLOSE_DRAINED } else { abi::CLOSE_TIMED_OUT })
     });
 }
 
