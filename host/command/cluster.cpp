@@ -170,14 +170,15 @@ ExitCode catch_up(
     if (now - begun > kCatchingUp) return give_up("it does not catch up; ask again later");
     if (now - told < kTell || target.output != Output::Text) continue;
     told = now;
-    const auto has = id + " has " + std::to_string(std::min(member->match, index)) + " of " +
-                     std::to_string(index);
-    std::fprintf(stderr, "%s entries\n", has.c_str());
+    const auto has = member->match == 0 ? "no entries yet: it may be taking a snapshot"
+                                        : std::to_string(std::min(member->match, index)) + " of " +
+                                              std::to_string(index) + " entries";
+    std::fprintf(stderr, "%s has %s\n", id.c_str(), has.c_str());
   }
 }
 
 /// A voter that does not follow may take the majority away, and with it the means to remove it. Who
-/// is to have no vote is not waited for beyond its first entries.
+/// is to have no vote is not waited for beyond its first entries, or its snapshot.
 ExitCode try_without_vote(const Target& target, const ClusterOrder& order, bool is_member) {
   std::string why;
   const auto code = with_answer(target, to_add(order, false), [&](const json::object& added) {
