@@ -119,11 +119,12 @@ class Archives(Clustered):
         for member in members:  # two of them ask the leader
             until(lambda member=member: put(member.at, "another", b"2"), "a write")
             until(lambda: all("another" in held(each) for each in members), "none is only behind")
+            logged = {each: len(each.server.lines) for each in members}
             answer, rest = ask(member.at, body=archive, Op=RESTORE)
             self.assertEqual((answer["Error"], rest), (b"", b""))
             for each in members:
                 until(lambda each=each: held(each) == {"a/key": VALUE}, "the state that was saved")
-                each.server.wait_for_line("a snapshot has replaced the state")
+                each.server.wait_for_line("a snapshot has replaced the state", since=logged[each])
         self.assertTrue(put(members[0].at, "after", b"3"))
         for each in members:
             until(lambda each=each: held(each) == {"a/key": VALUE, "after": b"3"}, "what was written since")
