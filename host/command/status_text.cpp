@@ -231,7 +231,7 @@ std::string plugin_text(const json::object& plugin) {
   if (const auto* value = plugin.if_contains("swapped"); value != nullptr && value->is_object()) {
     const auto& swapped = value->get_object();
     if (const auto source = field(swapped, "source"); !source.empty())
-      add(swapped.contains("on_trial") ? "next start" : "swapped in",
+      add(swapped.contains("on_trial") ? "before" : "swapped in",
           field(swapped, "version") + " from " + source);
     add("crashes", field(swapped, "crashes"));
     add("quarantine", field(swapped, "quarantined"));

@@ -188,7 +188,9 @@ bool Reloads::Reload::begin_anew_without_the_unasked(const Step& failed, const s
   auto staying = staying_;
   for (const auto& fresh : fresh_) {
     const bool suspect = failed.phase == "planned" || failed.plugin == fresh.name();
-    if (fresh.tried && suspect) staying.emplace(fresh.name(), why);
+    if (fresh.tried && suspect)
+      staying.emplace(
+          fresh.name(), failed.phase == "planned" ? why : why + std::string{kNextStartTakesIt});
   }
   if (staying == staying_) return false;
   over_ = true;

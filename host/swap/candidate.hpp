@@ -28,7 +28,8 @@ try_out(const SwapSurroundings& around, const SwapConfig& limits, Instance& fres
 
 /// Follows the refusal of a file that plugins.toml names: no start rehearses what it loads.
 inline constexpr std::string_view kNextStartTakesIt =
-    "; the next start would take this file: put back the one that serves";
+    "; the next start will try this file too: where the fault is its own, put back the one that "
+    "serves";
 
 /// The candidate of `plugin`, which has started, begins its work; an exclusive one by `hand_over`
 /// (else null). It has everything that others have registered, or is refused.

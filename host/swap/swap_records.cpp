@@ -135,12 +135,12 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
                               : ""));
       unused_.insert(plugin.name);
     } else {
+      const auto crashes = record.quarantined &&
+                           sha256_of(host::source_of(config.host, plugin)) == record.now.sha256;
       sentences.push_back(
           about + " is started in the place of \"" + plugin.library + "\", as " + data_dir_ +
           "/swapped.json says; \"switchyard plugin swap " + plugin.name + "\" goes back to that" +
-          (record.quarantined && record.now.configured
-               ? ", which was quarantined for crashing the server"
-               : ""));
+          (crashes ? ", which was quarantined for crashing the server" : ""));
       plugin.swapped = in_place(record);
     }
   }

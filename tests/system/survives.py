@@ -415,7 +415,7 @@ class Crashes(VersionCase):
         good = self.plugin()["sha256"]
         self.install(self.bad, self.good.name)
         self.ask("plugin", "swap", "swapped")
-        self.assertRegex(self.ask("plugin", "why", "swapped"), r"next start +1\.0\.0 from")
+        self.assertRegex(self.ask("plugin", "why", "swapped"), r"before +1\.0\.0 from")
         self.assertEqual(self.crash(process), -signal.SIGILL)
         process = self.start()
         self.assertIn("has crashed 1 time: it is quarantined", process.log)

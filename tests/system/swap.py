@@ -380,9 +380,10 @@ class Rehearsal(Swap):
         shutil.copy(version("swapped_good"), version("installed"))
         with Server(**self.settings("installed")) as server:
             self.assertNotIn("next start", self.refused(server, "swapped", version("rehearsed_crash_in_activate")))
-            shutil.copy(version("rehearsed_crash_in_activate"), version("installed"))
-            for words, expected in (("plugin", "swap", "swapped"), 1), (("reload",), 0):
-                self.assertIn("the next start would take this file", command(*words, "--socket", server.socket, expected=expected))
+            for bad in "rehearsed_crash_in_activate", "swapped_unwell":
+                shutil.copy(version(bad), version("installed"))
+                for words, expected in (("plugin", "swap", "swapped"), 1), (("reload",), 0):
+                    self.assertIn("the next start will try this file too", command(*words, "--socket", server.socket, expected=expected))
 
     def test_a_limit_on_the_size_of_files_refuses_the_swap(self):
         with Server(**self.settings("swapped_good")) as server:
