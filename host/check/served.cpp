@@ -214,19 +214,17 @@ ProcessState Served::settled(const ProcessState& before) const {
   }
 }
 
-json::object Served::plugin() const {
-  const auto answer =
-      ask(directory_ + "/data/control.sock",
-          {{"command", "plugin.why"}, {"name", kUnderTrial}},
-          kReadyLimit);
+json::object Served::plugin(std::string_view name) const {
+  const auto answer = ask(
+      directory_ + "/data/control.sock", {{"command", "plugin.why"}, {"name", name}}, kReadyLimit);
   if (!answer || !answer->contains("plugin")) return {};
   return answer->at("plugin").as_object();
 }
 
-boost::system::result<void, std::string> Served::swap() const {
+boost::system::result<void, std::string> Served::swap(std::string_view name) const {
   const auto answer = follow(
       directory_ + "/data/control.sock",
-      {{"command", "plugin.swap"}, {"name", kUnderTrial}, {"library", ""}, {"dry_run", false}},
+      {{"command", "plugin.swap"}, {"name", name}, {"library", ""}, {"dry_run", false}},
       [](const json::object&) {},
       kReadyLimit);
   if (!answer) return answer.error().text;

@@ -38,6 +38,12 @@ struct ServedPlugin {
 
 /// Its name in the configuration that is made.
 inline constexpr std::string_view kUnderTrial = "trial";
+
+/// That of the `number`-th OtherPlugin, from 1.
+[[nodiscard]] inline std::string name_of_other(std::size_t number) {
+  return "with_" + std::to_string(number);
+}
+
 /// What that configuration is called where a sentence names its file.
 inline constexpr std::string_view kTrialFile = "plugin check";
 
@@ -67,10 +73,11 @@ public:
   [[nodiscard]] std::uint64_t allocated() const;
 
   /// The plugin's part of the status; null when the server does not answer.
-  [[nodiscard]] boost::json::object plugin() const;
+  [[nodiscard]] boost::json::object plugin(std::string_view name = kUnderTrial) const;
 
   /// Replaces the plugin by itself. A sentence when that is refused.
-  [[nodiscard]] boost::system::result<void, std::string> swap() const;
+  [[nodiscard]] boost::system::result<void, std::string>
+  swap(std::string_view name = kUnderTrial) const;
 
   /// Waits, at most `limit`, until so many connections have left the queues of its listeners.
   void wait_for_accepted(std::uint64_t count, std::chrono::milliseconds limit) const;

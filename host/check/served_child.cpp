@@ -66,9 +66,7 @@ int serve_on_trial() {
   std::size_t number = 0;
   for (const auto& other : request.at("with").as_array())
     config.plugins.push_back(plugin(
-        "with_" + std::to_string(++number),
-        other.at("file").as_string(),
-        other.at("config").as_string()));
+        name_of_other(++number), other.at("file").as_string(), other.at("config").as_string()));
   config.plugins.push_back(plugin(
       std::string{kUnderTrial}, request.at("file").as_string(), request.at("config").as_string()));
   if (request.at("isolated").as_bool()) config.plugins.back().isolation = Isolation::Process;

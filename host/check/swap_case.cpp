@@ -20,12 +20,13 @@ constexpr std::uint64_t kGrowthMax = 64 * 1024; ///< bytes a swap
 constexpr std::uint32_t kGrowthFrom = 20;       ///< swaps below which pages say nothing
 constexpr std::size_t kRetainedTold = 3;        ///< generations; then there is no need for more
 constexpr auto kLeaveLimit = 20s;
+constexpr int kAfterProvidersMs = 300; ///< for its threads and timers to call them
 
 /// Waits until the old generation has left; false when it has not within the limit.
-bool left(const Served& served) {
+bool left(const Served& served, std::string_view name = kUnderTrial) {
   const auto deadline = Clock::now() + kLeaveLimit;
   for (;;) {
-    const auto plugin = served.plugin();
+    const auto plugin = served.plugin(name);
     const auto* generations = plugin.if_contains("generations");
     if (generations == nullptr) return true; // the server has gone, which is seen elsewhere
     const auto going = std::ranges::count_if(generations->as_array(), [](const auto& each) {
@@ -76,6 +77,24 @@ std::size_t answering(const Served& served, const Examined& plugin) {
     if (peer->hears(promised->answer)) ++count;
   }
   return count;
+}
+
+/// A plugin that has kept what a lease has led to calls code that has gone.
+void swap_providers(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
+  auto served = Served::start(served_plugin(trial, plugin));
+  if (!served) return result.find(said_by_host(served.error()));
+  for (std::size_t number = 1; number <= trial.with.size(); ++number) {
+    const auto name = name_of_other(number);
+    if (!served->swap(name)) continue; // it may be pinned
+    static_cast<void>(left(*served, name));
+  }
+  static_cast<void>(answering(*served, plugin));
+  static_cast<void>(::poll(nullptr, 0, kAfterProvidersMs));
+  const std::string when =
+      "after a swap of its providers (use what a lease gives only until release())";
+  if (judge_alive(*served, when, result)) return;
+  served->signal(SIGTERM);
+  judge_end(*served, plugin, when, result);
 }
 
 /// What no swap that succeeds asks of an exclusive plugin: to go on after its quiesce().
@@ -132,6 +151,10 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
         "allocated");
   served->signal(SIGTERM);
   judge_end(*served, plugin, "after " + std::to_string(done) + " swaps", result);
+  if (!trial.with.empty() && result.verdict != Verdict::Found) {
+    result.did += ", and one of each provider";
+    swap_providers(trial, plugin, result);
+  }
   if (!plugin.manifest.exclusive || result.verdict == Verdict::Found) return;
   result.did += ", and one that fails";
   hand_back(trial, plugin, result);

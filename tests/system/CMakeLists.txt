@@ -149,6 +149,9 @@ switchyard_faulty(faulty/manifest.json good reuses_memory leaves_a_descriptor le
   leaves_a_thread leaves_a_timer keeps_ticking never_drains fails_to_drain keeps_connections crashes_on_a_byte hangs_in_stop nodelete
   adopts_and_fails exits_in_stop)
 file(READ faulty/manifest.json manifest)
+string(JSON user SET "${manifest}" requires "[{\"interface\": \"switchyard.netrpc.client/1\"}]")
+file(CONFIGURE OUTPUT ${faulty}/user.json CONTENT "${user}" @ONLY)
+switchyard_faulty(${faulty}/user.json keeps_a_table)
 string(JSON manifest SET "${manifest}" protocols 0 trial "{\"send\": \"61736b0a\", \"answer\": \"6f6b0a\"}") # "ask\n", "ok\n"
 file(CONFIGURE OUTPUT ${faulty}/promised.json CONTENT "${manifest}" @ONLY)
 switchyard_faulty(${faulty}/promised.json asserts_when_asked logs_why_it_closes)

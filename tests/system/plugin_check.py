@@ -135,6 +135,11 @@ class BadPlugins(unittest.TestCase):
         function = subprocess.run(["addr2line", "-f", "-e", file, hex(int(offset, 16) - 1)], capture_output=True, text=True).stdout
         self.assertRegex(function, r"^heard\b")
 
+    def test_a_table_that_is_kept_beyond_its_lease(self):
+        found = findings(check(FAULTY / "faulty_keeps_a_table.so", "--quick", "--with", server.PLUGINS / "netrpc.so")[1])
+        self.assertEqual(list(found), ["swaps"])
+        self.assertRegex(found["swaps"][0], r"^after a swap of its providers .* crashed")
+
     def test_an_end_of_its_process_is_a_finding(self):
         code, report = check(FAULTY / "faulty_crashes_on_a_byte.so", "--quick", "--isolated")
         self.assertEqual(code, 1)

@@ -1,5 +1,6 @@
 /* A plugin whose versions differ in what they leave behind or do wrong; the fault is a macro.
  * Without one it is good: it reads what a connection says until its end. */
+#include <switchyard/interfaces.h>
 #include <switchyard/loops.h>
 #include <switchyard/plugin.h>
 
@@ -21,6 +22,7 @@ struct sy_instance {
   const sy_loops* loops;
   volatile int ticks; /* that are wanted, which is none once it is destroyed */
   volatile int closed;
+  const volatile char* table; /* of a provider */
 };
 
 struct guest {
@@ -102,6 +104,15 @@ static sy_status activate(sy_instance* instance, sy_error* error) {
 #if defined(LEAVES_A_TIMER) || defined(KEEPS_TICKING)
   instance->ticks = 1;
   (void)instance->loops->post(instance->host, 0, start_timer, instance);
+#elif defined(KEEPS_A_TABLE)
+  const sy_interfaces* const interfaces = instance->host->service(instance->host, SY_INTERFACES);
+  sy_interface* handle = NULL;
+  sy_lease lease;
+  if (interfaces->open(instance->host, "switchyard.netrpc.client/1", &handle, error) != SY_OK ||
+      interfaces->acquire(handle, &lease) != SY_OK)
+    return SY_INTERNAL;
+  instance->table = lease.table;
+  interfaces->release(&lease);
 #endif
   return SY_OK;
 }
@@ -194,6 +205,8 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
     pause();
 #elif defined(EXITS_IN_STOP)
   _Exit(0);
+#elif defined(KEEPS_A_TABLE)
+  if (instance->table != NULL) (void)*instance->table;
 #endif
   return SY_OK;
 }
