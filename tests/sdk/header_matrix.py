@@ -17,6 +17,7 @@ MISTAKES = [
     ("private: void health();", "health is public and takes nothing"),
     ("void health(switchyard::Host);", "health is public and takes nothing"),
     ("bool health();", "false would be SY_OK"),
+    ("void drain(switchyard::DrainDone);", "drain is public and takes a deadline"),
     ("void check_config(std::string_view);", "check_config is public and static"),
     ("void start(int); void activate(int);", "activate is public and takes nothing"),
     ("protected: void stop();", "stop is public and takes nothing"),

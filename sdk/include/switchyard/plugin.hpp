@@ -62,7 +62,7 @@ namespace detail {
 
 /// Those that a plugin may do without, so that no host misses them.
 struct Hooks {
-  int check_config, start, activate, health, stop;
+  int check_config, start, activate, health, drain, stop;
 };
 
 struct NoHooks {};
@@ -86,6 +86,10 @@ consteval void check_hooks() {
   static_assert(
       requires { &Own::health; } || requires(T & self) { self.health(); },
       "health is public and takes nothing, or has another name");
+  static_assert(
+      requires { &Own::drain; } ||
+          requires(T & self, DrainDone done) { self.drain(std::chrono::nanoseconds{}, done); },
+      "drain is public and takes a deadline and a DrainDone, or has another name");
   static_assert(
       requires { &Own::stop; } || requires(T & self) { self.stop(); },
       "stop is public and takes nothing, or has another name");
@@ -116,7 +120,7 @@ consteval void check_hooks() {
 /// with the threads and meanings of sy_plugin. They report by throwing Failure; a sy_status that
 /// one returns in place of nothing counts as well. When serve_descriptor fails, the descriptor is
 /// still the host's, which closes it: take it last. No other member may be called check_config,
-/// start, activate, health or stop.
+/// start, activate, health, drain or stop.
 template <class T>
 class Plugin {
 public:
