@@ -76,8 +76,15 @@ OrRefusal<void> rehearse(
     if (survived && is(done, TrialSilent)) return done; // its loop is stuck
     return refuse(TrialFatal, plugin.name, {std::to_string(plugin.generation), end});
   }
-  if (!manifest.requires_.empty() && survived) return {};
-  return done;
+  if (done || manifest.requires_.empty() || !survived) return done;
+  if (manifest.rehearse) {
+    around.services.log.write(
+        plugin.name,
+        SY_LOG_WARN,
+        "its rehearsal ends early, as it may without its providers why=\"" + done.error().text +
+            '"');
+  }
+  return {};
 }
 
 } // namespace switchyard::host
