@@ -88,6 +88,10 @@ public:
 /// A coroutine that begins when it is awaited or started, and is owned: destroying the Task while
 /// it waits ends it there, with everything in its frame, unless what it waits for forbids that. One
 /// thread, that of its loop.
+///
+/// Build with -O2, as the templates do: at -O0 and -O1, and under a sanitizer, g++ makes no tail
+/// call from one coroutine to the next (its bug 100897), and a loop that awaits tens of thousands
+/// of tasks which end without a wait uses up the stack.
 template <class T>
 class [[nodiscard]] Task {
 public:

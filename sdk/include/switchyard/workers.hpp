@@ -22,7 +22,7 @@ namespace switchyard {
 class Workers {
 public:
   using Clock = std::chrono::steady_clock;
-  using Task = std::function<void()>;
+  using Task = std::function<void()>; ///< copied: a call that only moves goes in a shared_ptr
 
   /// Names a task that has a time.
   using Alarm = std::pair<Clock::time_point, std::uint64_t>;

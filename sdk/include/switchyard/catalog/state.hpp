@@ -81,7 +81,8 @@ public:
   explicit CatalogState(const Host& host) : host_{host}, handle_{host, SY_CATALOG_STATE} {}
 
   /// Shows the state now to `look(const CatalogReader&)`, inside the call. SY_AGAIN or SY_REVOKED:
-  /// there is none now. Throws Failure for what `look` throws.
+  /// there is none now. Throws Failure for what `look` throws. Not on a loop, where endpoints are
+  /// called: it reads the disk.
   template <class Look>
   sy_status read(Look look) const {
     struct Looking {
