@@ -100,7 +100,7 @@ TlsSession::write(const void* data, std::size_t size, std::size_t& transferred) 
 }
 
 bool TlsSession::has_pending() const noexcept {
-  return SSL_pending(ssl_.get()) > 0;
+  return SSL_pending(ssl_.get()) > 0 || (SSL_get_shutdown(ssl_.get()) & SSL_RECEIVED_SHUTDOWN) != 0;
 }
 
 void TlsSession::say_goodbye() noexcept {

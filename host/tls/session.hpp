@@ -41,7 +41,7 @@ public:
   /// least as many.
   [[nodiscard]] Step write(const void* data, std::size_t size, std::size_t& transferred) noexcept;
 
-  /// Clear bytes that read() has without asking the socket.
+  /// Whether read() has clear bytes, or the peer's close_notify, without asking the socket.
   [[nodiscard]] bool has_pending() const noexcept;
 
   /// Says close_notify once, as far as the socket takes it.

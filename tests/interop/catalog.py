@@ -5,7 +5,9 @@ import concurrent.futures
 import contextlib
 import json
 import pathlib
+import random
 import signal
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -296,6 +298,25 @@ class Catalog(Clustered):
             members = self.cluster(2, tls=tls, catalog={"domain": domain, "rpc_hold_timeout": "1s"})
             until(lambda: any(map(answers, members)), "a leader")
             until(lambda: sum(map(answers, members)) == answering, f"{answering} answer with the domain {domain}")
+
+    def test_under_tls_a_backup_ends_with_close_notify_alone(self):
+        """As that of `consul snapshot restore` does."""
+        authority = Authority(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-"))) / "ca")
+        certificate, key = authority.issue("server")
+        (member,) = self.cluster(1, tls={"ca": authority.certificate, "certificate": certificate, "key": key})
+        until(member.serves, "a leader")
+        value = random.Random(1).randbytes(100_000)  # so that the end comes behind a part of a piece
+        self.speaker(member).ask("KVS.Apply", {"Op": "set", "DirEnt": {"Key": "large", "Value": value}})
+        _, backup = backups.ask(member.at)
+        with wire.handshake(wire.dial(member.server.address), client_context(authority)) as connection:
+            wire.send(connection, b"\x05" + pack({"Datacenter": "dc1", "Op": backups.RESTORE}) + backup)
+            freeze(member.server.pid)  # unwrap() would throw an answer away
+            connection.setblocking(False)
+            with self.assertRaises(ssl.SSLWantReadError):
+                connection.unwrap()
+            member.server.signal(signal.SIGCONT)
+            connection.settimeout(LIMIT)
+            self.assertEqual(decode(connection.recv(4096))[0]["Error"], b"")
 
     def test_it_goes_on_without_one_of_three(self):
         members = self.cluster(3)

@@ -213,5 +213,14 @@ TEST_F(TlsConnectionTest, ReadsZeroBytesAfterTheGoodbye) {
   EXPECT_EQ(reader.got, "");
 }
 
+TEST_F(TlsConnectionTest, ReadsZeroBytesAgainAlthoughTheSocketStaysOpen) {
+  fixture.run([&] { server->tls()->say_goodbye(); }); // as Go's CloseWrite
+  for (int time = 0; time < 2; ++time) {
+    Reader reader{client, 1};
+    fixture.run([&] { reader.go(); });
+    EXPECT_EQ(reader.ended.get_future().get(), SY_OK);
+  }
+}
+
 } // namespace
 } // namespace switchyard::host
