@@ -513,6 +513,7 @@ void Server::propose(
 }
 
 bool Server::has_consul_servers() const {
+  if (peers_.any_is_consul()) return true; // else by their nodes: one may not have answered yet
   const auto machine = this->machine();
   if (!machine) return false;
   std::vector<std::string> ids;

@@ -5,10 +5,22 @@ namespace switchyard::consul {
 
 Structure ServerStats::structure() {
   using S = ServerStats;
+  constexpr auto kSoftware = [] {
+    auto made = field<S, &S::software>("Software");
+    made.omitted = [](const void* of) { return static_cast<const S*>(of)->software.empty(); };
+    return made;
+  }();
   static constexpr auto kFields = fields(std::array{
       field<S, &S::last_contact>("LastContact"),
       field<S, &S::last_term>("LastTerm"),
-      field<S, &S::last_index>("LastIndex")});
+      field<S, &S::last_index>("LastIndex"),
+      kSoftware});
+  return kFields;
+}
+
+Structure ServerStatsRequest::structure() {
+  using S = ServerStatsRequest;
+  static constexpr auto kFields = fields(std::array{field<S, &S::software>("Software")});
   return kFields;
 }
 

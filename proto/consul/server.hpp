@@ -12,9 +12,17 @@ struct ServerStats {
   std::string last_contact;
   std::uint64_t last_term = 0;
   std::uint64_t last_index = 0;
+  std::string software = {}; ///< ours alone, and for who asks: not written when it is empty
 
   static Structure structure();
   friend bool operator==(const ServerStats&, const ServerStats&) = default;
+};
+
+/// Of Status.RaftStats. Consul's has no field, and passes over this one.
+struct ServerStatsRequest {
+  bool software = false;
+
+  static Structure structure();
 };
 
 struct RaftServer {

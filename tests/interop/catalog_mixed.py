@@ -210,6 +210,13 @@ class Mixed(unittest.TestCase):
             error, _ = self.ours.speaker.call(method, pack({"Datacenter": "dc1", "Node": "n1", "Address": "10.0.0.1", "PeerName": "there"}))
             self.assertEqual(error, "a server of the cluster is a Consul that does not know peers")
 
+    def even_without_their_nodes(self):
+        """Which a backup may lack as well. Their agents register them again in a minute or two."""
+        until(lambda: all(server["LastIndex"] for server in self.ours.call("Operator.ServerHealth", READ)["Servers"]), "all have answered it")
+        for member in self.theirs:
+            self.ours.call("Catalog.Deregister", {"Datacenter": "dc1", "Node": member.name})
+        self.refuses_what_they_do_not_know()
+
     def another_joins(self):
         """A real server, which gets the state as a snapshot of ours: the log begins behind it, once the state is on disk."""
         self.ask_ours("cluster", "snapshot")
@@ -235,6 +242,7 @@ class Mixed(unittest.TestCase):
         self.assertEqual(agent.run("kv", "put", "by/the/agent", "1").code, 0)
         self.assertEqual(agent.run("kv", "get", "by/the/agent").out, "1\n")
         self.refuses_what_they_do_not_know()
+        self.even_without_their_nodes()
         self.another_joins()
         until(lambda: not any(kind == TOMBSTONE for kind, _ in self.theirs[0].state()), "the leader has deletions forgotten")
         self.alike()

@@ -40,6 +40,7 @@ void Peers::stop() {
   leads_ = false;
   workers_.cancel(next_);
   seen_.clear();
+  consuls_.clear();
 }
 
 void Peers::ask_all() {
@@ -65,6 +66,7 @@ void Peers::ask_all() {
     std::erase_if(seen_, [&](const auto& seen) {
       return std::ranges::find(peers, seen.first, &consul::ServerHealth::id) == peers.end();
     });
+    std::erase_if(consuls_, [&](const std::string& id) { return !seen_.contains(id); });
     for (auto peer : peers) { // or one that is silent would be missed until its call has failed
       peer.last_contact = kNever;
       peer.stable_since = consul::time_of(std::chrono::system_clock::now());
@@ -84,7 +86,8 @@ void Peers::ask_all() {
 }
 
 void Peers::ask(const consul::ServerHealth& peer, const Leader& leader) {
-  constexpr std::byte kNoFields{0x80};
+  std::vector<std::byte> request;
+  consul::encode(consul::ServerStatsRequest{.software = true}, request);
   const auto told = [this, peer, leader](sy_status status, std::string_view error, auto reply) {
     std::optional<consul::ServerStats> stats;
     if (status == SY_OK && error.empty()) {
@@ -93,7 +96,7 @@ void Peers::ask(const consul::ServerHealth& peer, const Leader& leader) {
     workers_.post([this, peer, leader, stats] { note(peer, leader, stats); }); // it reads the disk
   };
   static_cast<void>(
-      remote_.call(peer.address, SY_DIAL_OUTGOING, "Status.RaftStats", {&kNoFields, 1}, told));
+      remote_.call(peer.address, SY_DIAL_OUTGOING, "Status.RaftStats", request, told));
 }
 
 void Peers::note(
@@ -118,8 +121,15 @@ void Peers::note(
     auto& seen = seen_[peer.id];
     if (seen.id == peer.id && seen.healthy == peer.healthy) peer.stable_since = seen.stable_since;
     seen = peer;
+    if (stats) consuls_.erase(peer.id);
+    if (stats && !peer.leader && stats->software.empty()) consuls_.insert(peer.id);
   }
   if (stats) answered_(peer);
+}
+
+bool Peers::any_is_consul() const {
+  const std::lock_guard lock{mutex_};
+  return !consuls_.empty();
 }
 
 consul::OperatorHealthReply Peers::health() const {

@@ -11,6 +11,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -58,6 +59,9 @@ public:
   /// What the last period has shown.
   [[nodiscard]] consul::OperatorHealthReply health() const;
 
+  /// Whether one has last answered as no server of ours does.
+  [[nodiscard]] bool any_is_consul() const;
+
 private:
   struct Leader {
     std::uint64_t term = 0;
@@ -81,6 +85,7 @@ private:
   bool leads_ = false;
   Workers::Alarm next_;
   std::map<std::string, consul::ServerHealth> seen_; ///< by id
+  std::set<std::string> consuls_;                    ///< ids among them
 };
 
 } // namespace switchyard::catalog

@@ -26,8 +26,10 @@ void peers(Server& server, const CallPointer& call, const consul::DCSpecificRequ
   call->reply(body);
 }
 
-void raft_stats(Server& server, const CallPointer& call, const consul::DCSpecificRequest&) {
+void raft_stats(
+    Server& server, const CallPointer& call, const consul::ServerStatsRequest& request) {
   consul::ServerStats stats;
+  if (request.software) stats.software = "switchyard";
   stats.last_contact = "never";
   static_cast<void>(server.raft().state([&](const sy_raft_state& state) {
     if (state.role == SY_RAFT_LEADER) {
@@ -46,7 +48,7 @@ void raft_stats(Server& server, const CallPointer& call, const consul::DCSpecifi
 void add_status(Endpoints& endpoints) {
   endpoints.anywhere<consul::DCSpecificRequest>("Status.Leader", leader);
   endpoints.anywhere<consul::DCSpecificRequest>("Status.Peers", peers);
-  endpoints.anywhere<consul::DCSpecificRequest>("Status.RaftStats", raft_stats);
+  endpoints.anywhere<consul::ServerStatsRequest>("Status.RaftStats", raft_stats);
 }
 
 } // namespace switchyard::catalog
