@@ -353,7 +353,7 @@ class Rehearsal(Swap):
         "crash_in_serve": OUTLIVE + r"(signal \d+|exit code [1-9])",  # a sanitizer may make an exit of it
         "crash_in_stop": OUTLIVE + "signal 9",
         "hang_in_serve": SILENT,
-        "user_hangs": SILENT,  # it requires an interface, and so might have failed
+        "user_hang_in_serve": SILENT,  # it requires an interface, and so might have failed
     }
 
     def settings(self, name):
