@@ -8,6 +8,7 @@
 #include <plugins/catalog/state/fold.hpp>
 #include <plugins/catalog/state/kvs.hpp>
 #include <plugins/catalog/state/nodes.hpp>
+#include <plugins/catalog/state/peerings.hpp>
 #include <plugins/catalog/state/services.hpp>
 #include <plugins/catalog/state/sessions.hpp>
 #include <plugins/catalog/state/uuid.hpp>
@@ -513,15 +514,16 @@ void Server::propose(
 }
 
 bool Server::has_consul_servers() const {
-  if (peers_.any_is_consul()) return true; // else by their nodes: one may not have answered yet
   const auto machine = this->machine();
   if (!machine) return false;
+  const auto state = machine->snapshot();
+  // No Consul 1.8 has outlived a peering: who answers as one then is an earlier version of ours.
+  if (leadership_.leader().here && peers_.any_is_consul() && !peerings::any(*state)) return true;
   std::vector<std::string> ids;
-  static_cast<void>(raft_.state([&](const sy_raft_state& state) {
-    for (const auto& server : std::span{state.servers, state.server_count})
+  static_cast<void>(raft_.state([&](const sy_raft_state& raft) {
+    for (const auto& server : std::span{raft.servers, raft.server_count})
       ids.emplace_back(view(server.id));
   }));
-  const auto state = machine->snapshot();
   return std::ranges::any_of(ids, [&](const std::string& id) {
     const auto node = nodes::get_by_id(*state, id);
     return node && is_of_agent(*node);

@@ -40,7 +40,6 @@ void Peers::stop() {
   leads_ = false;
   workers_.cancel(next_);
   seen_.clear();
-  consuls_.clear();
 }
 
 void Peers::ask_all() {
@@ -66,7 +65,10 @@ void Peers::ask_all() {
     std::erase_if(seen_, [&](const auto& seen) {
       return std::ranges::find(peers, seen.first, &consul::ServerHealth::id) == peers.end();
     });
-    std::erase_if(consuls_, [&](const std::string& id) { return !seen_.contains(id); });
+    std::erase_if(consuls_, [&](const std::string& id) {
+      return !peers.empty() &&
+             std::ranges::find(peers, id, &consul::ServerHealth::id) == peers.end();
+    });
     for (auto peer : peers) { // or one that is silent would be missed until its call has failed
       peer.last_contact = kNever;
       peer.stable_since = consul::time_of(std::chrono::system_clock::now());

@@ -53,7 +53,7 @@ public:
   /// This server leads from now on.
   void start();
 
-  /// Forgets what it has seen.
+  /// Forgets what it has seen of their health.
   void stop();
 
   /// What the last period has shown.
@@ -85,7 +85,7 @@ private:
   bool leads_ = false;
   Workers::Alarm next_;
   std::map<std::string, consul::ServerHealth> seen_; ///< by id
-  std::set<std::string> consuls_;                    ///< ids among them
+  std::set<std::string> consuls_;                    ///< their ids, also from an earlier term
 };
 
 } // namespace switchyard::catalog

@@ -105,6 +105,15 @@ std::optional<Peering> get_by_name(const Reader& reader, std::string_view name) 
   return found;
 }
 
+bool any(const Reader& reader) {
+  bool found = false;
+  reader.scan(Key{Table::Peerings}, [&](std::string_view, std::string_view) {
+    found = true;
+    return false;
+  });
+  return found;
+}
+
 bool is_active(const Peering& peering) {
   return peering.state() != messages::TERMINATED && !has_deletion_time(peering);
 }

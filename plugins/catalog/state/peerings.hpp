@@ -25,6 +25,8 @@ using messages::Peering;
 
 [[nodiscard]] std::optional<Peering> get_by_name(const Reader& reader, std::string_view name);
 
+[[nodiscard]] bool any(const Reader& reader);
+
 /// False once either side has deleted it.
 [[nodiscard]] bool is_active(const Peering& peering);
 
