@@ -22,7 +22,8 @@ constexpr std::size_t kRetainedTold = 3;        ///< generations; then there is 
 constexpr auto kLeaveLimit = 20s;
 constexpr int kAfterProvidersMs = 300; ///< for its threads and timers to call them
 
-/// Waits until the old generation has left; false when it has not within the limit.
+/// Waits until no swap is under way and the old generation has left; false when it has not within
+/// the limit.
 bool left(const Served& served, std::string_view name = kUnderTrial) {
   const auto deadline = Clock::now() + kLeaveLimit;
   for (;;) {
@@ -33,7 +34,8 @@ bool left(const Served& served, std::string_view name = kUnderTrial) {
       return each.at("state") == "draining" || each.at("state") == "warm" ||
              each.at("state") == "stopped";
     });
-    if (going == 0) return true;
+    const auto* last = plugin.if_contains("last_swap");
+    if (going == 0 && (last == nullptr || last->at("result") != "under way")) return true;
     if (Clock::now() > deadline) return false;
     static_cast<void>(::poll(nullptr, 0, 2));
   }
@@ -81,12 +83,23 @@ std::size_t answering(const Served& served, const Examined& plugin) {
 
 /// A plugin that has kept what a lease has led to calls code that has gone.
 void swap_providers(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
-  auto served = Served::start(served_plugin(trial, plugin));
+  const auto wanted = served_plugin(trial, plugin);
+  auto served = Served::start(wanted);
   if (!served) return result.find(said_by_host(served.error()));
-  for (std::size_t number = 1; number <= trial.with.size(); ++number) {
+  for (std::size_t number = 1; number <= wanted.with.size(); ++number) {
     const auto name = name_of_other(number);
-    if (!served->swap(name)) continue; // it may be pinned
+    const auto& file = wanted.with[number - 1].file;
+    const auto swapped = served->swap(name);
+    if (!swapped) { // it may be pinned, or be at fault itself
+      if (judge_alive(
+              *served, "while " + file + " was swapped, which may be at fault itself", result))
+        return;
+      result.notes.push_back(
+          file + " could not be swapped under it: " + said_by_host(swapped.error()));
+      continue;
+    }
     static_cast<void>(left(*served, name));
+    static_cast<void>(left(*served)); // it may want a restart
   }
   static_cast<void>(answering(*served, plugin));
   static_cast<void>(::poll(nullptr, 0, kAfterProvidersMs));
@@ -152,7 +165,7 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   served->signal(SIGTERM);
   judge_end(*served, plugin, "after " + std::to_string(done) + " swaps", result);
   if (!trial.with.empty() && result.verdict != Verdict::Found) {
-    result.did += ", and one of each provider";
+    result.did += ", and its providers";
     swap_providers(trial, plugin, result);
   }
   if (!plugin.manifest.exclusive || result.verdict == Verdict::Found) return;
