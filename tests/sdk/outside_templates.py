@@ -47,10 +47,10 @@ def run(folder, *command):
     return done.stdout
 
 
-def serving(plugin, isolation="none"):
+def serving(plugin, isolation="none", **more):
     plugin.chmod(0o644)  # as umask 022 makes it
     listener = {"name": "hello", "address": "127.0.0.1:0", "protocol": "hello"}
-    return server.Server(plugins={"hello": {"library": str(plugin), "isolation": isolation}}, listeners=[listener], host={"loops": 1})
+    return server.Server(plugins={"hello": {"library": str(plugin), "isolation": isolation}}, listeners=[listener], **more)
 
 
 def ask(connection, name):
@@ -75,7 +75,7 @@ class Templates(unittest.TestCase):
             self.served(folder / way["plugin"], isolation)
 
     def served(self, plugin, isolation):
-        with serving(plugin, isolation) as running:
+        with serving(plugin, isolation, host={"loops": 1}) as running:  # where the drain has begun for one, it has for all
             old = wire.dial(running.address)
             self.assertEqual(ask(old, b"ann"), b"hello, ann\n")
             server.command("plugin", "swap", "hello", "--socket", running.socket)
