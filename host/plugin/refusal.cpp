@@ -242,8 +242,7 @@ constexpr std::array kSentences{
     Sentence{
         TrialFatal,
         "generation {} did not outlive its rehearsal: at a trial connection, or when it was "
-        "stopped, "
-        "its process ended: {}"},
+        "stopped, its process ended: {}"},
     Sentence{NoCanary, "can have no canary, for {}: swap it without one"},
     Sentence{Unbound, "does not take what is registered with it: {}"},
     Sentence{

@@ -73,8 +73,8 @@ Taken give_to_plugin(
 
 void give_trial(
     LoopStages& loop, FileDescriptor socket, std::uint32_t protocol, const ServedCode& plugin) {
-  plugin.services.posts.fetch_add(
-      1, std::memory_order_relaxed); // so that it is there when this runs
+  // So that it is there when this runs.
+  plugin.services.posts.fetch_add(1, std::memory_order_relaxed);
   boost::asio::post(
       loop.loop.executor(), [&loop, plugin, protocol, socket = std::move(socket)]() mutable {
         serve_trial(loop, std::move(socket), protocol, plugin);
