@@ -32,6 +32,9 @@ include(CTest)
 find_package(Boost 1.81 REQUIRED)
 find_package(Threads REQUIRED)
 
+# __FILE__ is from the root of the clone, whose place is thus in no object: a unity build includes by absolute paths.
+add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
+
 find_program(CCACHE ccache)
 if(CCACHE)
   # Relative paths and one language, so that builds in other folders can find what this one has compiled.
