@@ -65,6 +65,7 @@ add_test(NAME interop:agent_cluster COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CUR
 set_tests_properties(interop:agent interop:agent_faults interop:agent_cluster PROPERTIES LABELS interop TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT
   "SWITCHYARD_BINARY=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/switchyard;SWITCHYARD_PLUGINS=${CMAKE_LIBRARY_OUTPUT_DIRECTORY};INTEROP_SERFAD=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_serfad")
 set_property(TEST interop:agent APPEND PROPERTY LABELS beside)
+set_tests_properties(interop:agent PROPERTIES COST 90) # seconds: the longest begin first, also in a first run
 add_test(NAME interop:agent_reference COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --reference --soak --verbose)
 set_tests_properties(interop:agent_reference PROPERTIES LABELS interop TIMEOUT 900 ENVIRONMENT
   "INTEROP_SERFAD=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_serfad")
@@ -106,6 +107,7 @@ if(TARGET grpc AND DEBIAN_PYTHON)
     add_test(NAME interop:${part} COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${part}.py --verbose)
     set_tests_properties(interop:${part} PROPERTIES LABELS "interop;beside" TIMEOUT 900 ENVIRONMENT "${environment}")
   endforeach()
+  set_tests_properties(interop:peering PROPERTIES COST 130)
   add_library(wrong_clock MODULE wrong_clock.c)
   set_target_properties(wrong_clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
   set_property(TEST interop:peering_strangers APPEND PROPERTY ENVIRONMENT INTEROP_WRONG_CLOCK=$<TARGET_FILE:wrong_clock>)
