@@ -3,6 +3,7 @@
 #include <host/file/new_file.hpp>
 #include <proto/x509/certificate.hpp>
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <sys/stat.h>
@@ -101,6 +102,8 @@ std::string refuse(const CertificateOrder& order, const std::string& path) {
   if (order.client == "ca" || order.client == "server") {
     return "--client " + order.client + " would take the place of " + order.client + ".pem";
   }
+  if (boost::istarts_with(order.client, "server."))
+    return "--client " + order.client + " would pass for a server, which may vote and write";
   if (order.client.ends_with("-key"))
     return "--client " + order.client + " would take the place of a key";
   for (const auto& file : {path + ".pem", path + "-key.pem"}) {

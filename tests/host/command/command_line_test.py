@@ -313,6 +313,7 @@ class Certificates(CommandLine):
             (["--client", "../x"], """--client takes letters, digits, '-' and '.', not "../x\""""),
             (["--client", "ca"], "--client ca would take the place of ca.pem"),
             (["--client", "ca-key", "--force"], "--client ca-key would take the place of a key"),
+            (["--client", "Server.dc1.consul"], "--client Server.dc1.consul would pass for a server, which may vote and write"),
             (["--dc", "a..b"], """--dc takes letters, digits, '-' and '.', not "a..b\""""),
             (["--dir", "none/tls"], "cannot write none/tls/ca-key.pem: No such file or directory"),
         )
