@@ -21,11 +21,12 @@ ExitCode check(const Target& target) {
     warnings.emplace_back(doubt);
   if (config->tls) {
     const auto tls = TlsContexts::load(&*config->tls, {});
+    const auto now = std::time(nullptr);
     if (!tls) {
       wrong.problems.push_back({config->tls->place.line, "", tls.error()});
-    } else if (auto outdated = (*tls)->outdated(std::time(nullptr)); !outdated.empty()) {
+    } else if (auto outdated = (*tls)->outdated(now); !outdated.empty()) {
       warnings.emplace_back(std::move(outdated));
-    } else if (auto untrusted = (*tls)->untrusted(); !untrusted.empty()) {
+    } else if (auto untrusted = (*tls)->untrusted(now); !untrusted.empty()) {
       warnings.emplace_back(std::move(untrusted));
     }
   }

@@ -71,7 +71,7 @@ std::string host_metrics(
        family("plugins_unwell", "Plugins that are not well, or lost in a swap.", Gauge, {unwell}),
        family(
            "certificate_expiry_timestamp_seconds",
-           "When tls.certificate ends.",
+           "When tls.certificate ends, or before it an authority that vouches for it.",
            Gauge,
            std::move(ends)),
        family("log_lines_lost_total", "Lines that standard error did not take.", Counter, {lost})});

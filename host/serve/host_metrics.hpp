@@ -14,7 +14,7 @@ struct Trouble {
   std::size_t stuck_loops;
   std::size_t unwell_plugins;
   std::uint64_t lost_log_lines;
-  std::optional<std::time_t> certificate_end; ///< of tls.certificate, if there is one
+  std::optional<std::time_t> certificate_end; ///< as TlsContexts::end()
 };
 
 /// What the host itself counts, in the Prometheus exposition format: the counters of status under

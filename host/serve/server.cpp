@@ -144,7 +144,7 @@ std::vector<std::string> Server::start() {
   auto prepared = prepare(config_, {}); // the names of ALPN come with the plugins
   if (!prepared) return prepared.error();
 
-  if (const auto untrusted = prepared->tls->untrusted(); !untrusted.empty())
+  if (const auto untrusted = prepared->tls->untrusted(std::time(nullptr)); !untrusted.empty())
     log_.component("tls")->warn("{}", untrusted);
   server_names_.reserve(
       [tls = prepared->tls](const std::string& name) { return tls->covers(name); });
@@ -201,15 +201,17 @@ std::vector<std::string> Server::judge(
         next.at(next.tls->place) + ": tls.certificate: is one for " + name + ", a name of plugin " +
         plugin + ": leave that name to one of the two");
   }
-  if (const auto now = std::time(nullptr); !made->tls->outdated(now).empty()) {
+  const auto now = std::time(nullptr);
+  if (!made->tls->outdated(now).empty()) {
     // One that is outdated already is not to keep anybody from changing something else.
     auto& where = in_use_.tls->outdated(now).empty() ? problems : warnings;
     where.push_back(next.at(next.tls->place) + ": " + made->tls->outdated(now));
   }
   const auto dials_tls = [](const Config& of) { return of.tls && of.tls->verify_outgoing; };
-  if (const auto untrusted = made->tls->untrusted(); !untrusted.empty()) {
+  const auto verifies = [](const Config& of) { return of.tls && of.tls->verify_incoming; };
+  if (const auto untrusted = made->tls->untrusted(now); !untrusted.empty()) {
     // It would cut a server off from its cluster, and only when a connection is next made.
-    auto& where = dials_tls(config_) && in_use_.tls->untrusted().empty() ? problems : warnings;
+    auto& where = dials_tls(config_) && in_use_.tls->untrusted(now).empty() ? problems : warnings;
     where.push_back(next.at(next.tls->place) + ": " + untrusted);
   }
   for (const auto& name : in_use_.tls->names()) {
@@ -223,6 +225,16 @@ std::vector<std::string> Server::judge(
         "tls.verify_outgoing holds for new connections; those that are open stay in clear until "
         "the plugin that has dialled them is swapped (\"switchyard plugin swap NAME\": netrpc, "
         "raft)");
+    if (!verifies(next))
+      warnings.emplace_back(
+          "without tls.verify_incoming no server is asked for its certificate, and raft refuses "
+          "who shows none: in a cluster, first set its verify_incoming_name = false on every "
+          "server");
+  }
+  if (verifies(next) && (!verifies(config_) || !made->tls->trusts_all_of(*in_use_.tls))) {
+    warnings.emplace_back(
+        "who is refused from now on, by tls.verify_incoming or tls.ca, keeps the connections that "
+        "are open, also over a swap: to end them, restart the server");
   }
   return problems;
 }
@@ -431,7 +443,10 @@ void Server::look_at_certificate() {
 
 std::string Server::metrics() const {
   const Trouble trouble{
-      watch_.stuck().size(), count_unwell(*plugins_), log_.lost(), in_use_.tls->end()};
+      watch_.stuck().size(),
+      count_unwell(*plugins_),
+      log_.lost(),
+      in_use_.tls->end(std::time(nullptr))};
   return host_metrics(config_, loops_, in_use_.listening, trouble) + services_.metrics.text();
 }
 

@@ -1,4 +1,5 @@
 #include <host/tls/contexts.hpp>
+#include <host/tls/own_chain.hpp>
 #include <proto/sniff/alpn.hpp>
 
 #include <openssl/err.h>
@@ -104,6 +105,23 @@ int choose_alpn(
   *chosen = reinterpret_cast<const unsigned char*>(name.data());
   *size = static_cast<unsigned char>(name.size());
   return SSL_TLSEXT_ERR_OK;
+}
+
+std::string printed(const std::function<void(BIO*)>& print) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> text{BIO_new(BIO_s_mem()), &BIO_free};
+  print(text.get());
+  char* begin = nullptr;
+  const auto size = BIO_get_mem_data(text.get(), &begin);
+  return {begin, static_cast<std::size_t>(size)};
+}
+
+/// They live as long as `context`.
+std::vector<const X509*> authorities_of(SSL_CTX* context) {
+  STACK_OF(X509)* const all = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+  if (all == nullptr) throw std::bad_alloc{};
+  auto authorities = to_vector(all);
+  sk_X509_pop_free(all, &X509_free);
+  return authorities;
 }
 
 } // namespace
@@ -269,49 +287,61 @@ bool TlsContexts::covers(const std::string& server_name) const {
 
 std::string TlsContexts::outdated(std::time_t now) const {
   if (!has_certificate()) return {}; // nor are contexts made to find that out
-  const X509* own = SSL_CTX_get0_certificate(server(ServerTls::Tagged));
-  if (own == nullptr) return {};
-  const auto said = [](const char* what, const ASN1_TIME* time) {
-    const std::unique_ptr<BIO, decltype(&BIO_free)> text{BIO_new(BIO_s_mem()), &BIO_free};
-    ASN1_TIME_print(text.get(), time);
-    char* begin = nullptr;
-    const auto size = BIO_get_mem_data(text.get(), &begin);
-    return "tls.certificate: the certificate " + std::string{what} + " on " +
-           std::string{begin, static_cast<std::size_t>(size)};
-  };
-  const auto* begins = X509_get0_notBefore(own);
-  const auto* ends = X509_get0_notAfter(own);
-  if (X509_cmp_time(ends, &now) < 0) return said("ended", ends);
-  return X509_cmp_time(begins, &now) > 0 ? said("begins only", begins) : std::string{};
+  const OwnChain chain{client(true), now};
+  const auto certificates = chain.certificates();
+  for (const X509* each : certificates) {
+    const auto said = [&](const char* what, const ASN1_TIME* time) {
+      const auto which =
+          each == certificates.front()
+              ? "tls.certificate: the certificate"
+              : "tls.ca: the certificate of the authority " + printed([&](BIO* text) {
+                  X509_NAME_print_ex(text, X509_get_subject_name(each), 0, XN_FLAG_RFC2253);
+                });
+      return which + what + printed([&](BIO* text) { ASN1_TIME_print(text, time); });
+    };
+    const auto* begins = X509_get0_notBefore(each);
+    const auto* ends = X509_get0_notAfter(each);
+    if (X509_cmp_time(ends, &now) < 0) return said(" ended on ", ends);
+    if (X509_cmp_time(begins, &now) > 0) return said(" begins only on ", begins);
+  }
+  return {};
 }
 
-std::optional<std::time_t> TlsContexts::end() const {
+std::optional<std::time_t> TlsContexts::end(std::time_t now) const {
   if (!has_certificate()) return std::nullopt;
-  const X509* const own = SSL_CTX_get0_certificate(server(ServerTls::Tagged));
-  std::tm end{};
-  if (ASN1_TIME_to_tm(X509_get0_notAfter(own), &end) != 1) return std::nullopt;
-  return ::timegm(&end);
+  const OwnChain chain{client(true), now};
+  std::optional<std::time_t> first;
+  for (const X509* each : chain.certificates()) {
+    std::tm fields{};
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(each), &fields) != 1) continue;
+    if (const auto end = ::timegm(&fields); !first || end < *first) first = end;
+  }
+  return first;
 }
 
-std::string TlsContexts::untrusted() const {
+std::string TlsContexts::untrusted(std::time_t now) const {
   if (!has_certificate() || !config_->verify_outgoing) return {};
-  SSL_CTX* const own = client(true);
-  STACK_OF(X509)* chain = nullptr;
-  SSL_CTX_get0_chain_certs(own, &chain);
-  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check{
-      X509_STORE_CTX_new(), &X509_STORE_CTX_free};
-  if (!check ||
-      X509_STORE_CTX_init(
-          check.get(), SSL_CTX_get_cert_store(own), SSL_CTX_get0_certificate(own), chain) != 1)
-    throw std::bad_alloc{};
-  X509_STORE_CTX_set_purpose(check.get(), X509_PURPOSE_SSL_SERVER);
-  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
-  const bool trusted = X509_verify_cert(check.get()) == 1;
-  ERR_clear_error();
-  if (trusted) return {};
-  return std::string{"tls.certificate: servers that trust tls.ca will refuse it: "} +
-         X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get())) +
-         "; take a server's certificate of that authority, with its intermediates behind it";
+  // Servers dial each other with it too.
+  for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
+    const int error = OwnChain{client(true), now, purpose}.error();
+    if (error == X509_V_OK) continue;
+    return std::string{"tls.certificate: servers that trust tls.ca will refuse it: "} +
+           X509_verify_cert_error_string(error) +
+           (error == X509_V_ERR_INVALID_PURPOSE ? "; take one for serverAuth and clientAuth"
+                                                : "; take a server's certificate of that "
+                                                  "authority, with its intermediates behind it");
+  }
+  return {};
+}
+
+bool TlsContexts::trusts_all_of(const TlsContexts& other) const {
+  if (!other.config_) return true;
+  const auto now = authorities_of(client(false));
+  return std::ranges::all_of(authorities_of(other.client(false)), [&](const X509* before) {
+    return std::ranges::any_of(now, [&](const X509* each) {
+      return EVP_PKEY_eq(X509_get0_pubkey(each), X509_get0_pubkey(before)) == 1;
+    });
+  });
 }
 
 std::vector<std::string> TlsContexts::names() const {

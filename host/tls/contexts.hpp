@@ -90,15 +90,19 @@ public:
   /// The certificate is one for `server_name`.
   [[nodiscard]] bool covers(const std::string& server_name) const;
 
-  /// A sentence when the certificate has ended, or not begun, at `now`; else empty.
+  /// A sentence when the certificate, or one by which tls.ca vouches for it, has ended or not begun
+  /// at `now`; else empty.
   [[nodiscard]] std::string outdated(std::time_t now) const;
 
-  /// When the certificate ends; nothing without one.
-  [[nodiscard]] std::optional<std::time_t> end() const;
+  /// When the first of those ends; nothing without a certificate.
+  [[nodiscard]] std::optional<std::time_t> end(std::time_t now) const;
 
   /// With tls.verify_outgoing, a sentence when servers that are set up like this one would refuse
-  /// its certificate, whatever the time and the name; else empty.
-  [[nodiscard]] std::string untrusted() const;
+  /// its certificate for another reason than the time or the name; else empty.
+  [[nodiscard]] std::string untrusted(std::time_t now) const;
+
+  /// tls.ca has the key of every authority that `other` trusts.
+  [[nodiscard]] bool trusts_all_of(const TlsContexts& other) const;
 
   /// The DNS names of the certificate, as they stand in it.
   [[nodiscard]] std::vector<std::string> names() const;

@@ -17,7 +17,7 @@ def _openssl(*arguments):
 class Authority:
     """A CA in a directory of its own. Certificates are P-256 and come as NAME.pem and NAME-key.pem."""
 
-    def __init__(self, directory, name="ca", names=SERVER_NAMES):
+    def __init__(self, directory, name="ca", names=SERVER_NAMES, usages="serverAuth,clientAuth"):
         directory.mkdir(parents=True)
         self.directory = directory
         self.certificate = directory / "ca.pem"
@@ -32,11 +32,22 @@ class Authority:
             f"[ca]\ndefault_ca = it\n[it]\ndatabase = {directory}/index\nserial = {directory}/serial\n"
             f"new_certs_dir = {directory}\ndefault_md = sha256\ndefault_days = 1\npolicy = any\n"
             "unique_subject = no\nx509_extensions = leaf\n[any]\ncommonName = supplied\n[leaf]\n"
-            "basicConstraints = critical,CA:false\nextendedKeyUsage = serverAuth,clientAuth\n"
+            f"basicConstraints = critical,CA:false\nextendedKeyUsage = {usages}\n"
             f"subjectAltName = {names}\n"
+            "[root]\nbasicConstraints = critical,CA:true\nkeyUsage = critical,keyCertSign,cRLSign\n"
         )
         (directory / "index").touch()
         (directory / "serial").write_text("1001\n")
+
+    def renewed(self, name, valid):
+        """Another certificate of the authority itself, with the same key, for the time `valid`."""
+        certificate, wish = self.directory / f"{name}.pem", self.directory / f"{name}.csr"
+        _openssl("x509", "-x509toreq", "-in", self.certificate, "-signkey", self.key, "-out", wish)
+        _openssl(
+            "ca", "-batch", "-notext", "-config", self.directory / "ca.conf", "-selfsign", "-extensions", "root",
+            "-keyfile", self.key, "-in", wish, "-out", certificate, "-startdate", valid[0], "-enddate", valid[1],
+        )  # fmt: skip
+        return certificate
 
     def issue(self, name, valid=None):
         """A certificate for NAME; `valid` is (from, until) as YYYYMMDDHHMMSSZ. Returns (certificate, key)."""

@@ -169,6 +169,19 @@ class Reload(unittest.TestCase):
     def test_says_what_verify_outgoing_leaves_in_clear(self):
         self.server.file.write_text(self.server.file.read_text().replace("[tls]\n", "[tls]\nverify_outgoing = true\n"))
         self.hang_up("stay in clear")
+        self.server.wait_for_line("raft refuses who shows none")
+
+    def test_says_that_who_is_refused_from_now_on_stays_connected(self):
+        def warned():
+            return "keeps the connections that are open" in command("reload", "--socket", self.server.socket)
+
+        self.server.file.write_text(self.server.file.read_text().replace("[tls]\n", "[tls]\nverify_incoming = true\n"))
+        self.assertTrue(warned())
+        trusted, own = pathlib.Path(self.tls["ca"]), authority.certificate.read_text()
+        trusted.write_text(own + Authority(directory / "second", name="second").certificate.read_text())
+        self.assertFalse(warned())
+        trusted.write_text(own)
+        self.assertTrue(warned())
 
     def test_new_connections_get_the_new_certificate(self):
         before = self.encrypted()
@@ -207,6 +220,26 @@ class Reload(unittest.TestCase):
             server.wait_for_line("clients will refuse this server")
             self.assertIn("the certificate ended on Jan  1", command("status", "--socket", server.socket))
             self.assertRegex(server.ask("metrics")["text"], r"\nswitchyard_host_certificate_expiry_timestamp_seconds 1609459200\b")
+
+    def test_an_authority_that_has_ended_is_refused_unless_renewed(self):
+        ended = authority.renewed("ca that has ended", ("20200101000000Z", "20210101000000Z"))
+        trusted = pathlib.Path(self.tls["ca"])
+        trusted.write_text(ended.read_text() + authority.certificate.read_text())
+        self.hang_up("certificates reloaded")
+        trusted.write_text(ended.read_text())
+        sentence = "tls.ca: the certificate of the authority CN=ca ended on Jan  1 00:00:00 2021"
+        self.hang_up(f"not reloaded.*{sentence}")
+        self.assertIn(sentence, command("check", "--config", self.server.file))
+        with Server(tls=self.tls) as server:
+            self.assertIn(sentence, command("status", "--socket", server.socket))
+            self.assertRegex(server.ask("metrics")["text"], r"\nswitchyard_host_certificate_expiry_timestamp_seconds 1609459200\b")
+
+    def test_one_that_cannot_dial_is_refused(self):
+        self.server.file.write_text(self.server.file.read_text().replace("[tls]\n", "[tls]\nverify_outgoing = true\n"))
+        self.hang_up("certificates reloaded")
+        company = Authority(directory / "company", usages="serverAuth")
+        self.replace(*company.issue("web server"), ca=company)
+        self.hang_up("not reloaded.*take one for serverAuth and clientAuth")
 
     def test_one_that_other_servers_would_refuse_is_refused(self):
         self.server.file.write_text(self.server.file.read_text().replace("[tls]\n", "[tls]\nverify_outgoing = true\n"))
