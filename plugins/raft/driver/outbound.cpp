@@ -108,7 +108,7 @@ void Outbound::dialled(void* context, sy_status status, sy_connection* raw, cons
     self.all_.reached.tell(self.address_, why);
     return self.fail(SY_CLOSE_INTERNAL, why);
   }
-  self.all_.reached.tell(self.address_, {});
+  self.answered_ = false;
   if (self.requests_.empty()) return connection.close(SY_CLOSE_FINISHED);
   self.connection_ = std::move(connection);
   self.write();
@@ -305,6 +305,8 @@ void Outbound::take_answers() {
     taken += (*frame)->size;
   }
   input_.insert(input_.end(), input.begin() + static_cast<std::ptrdiff_t>(taken), input.end());
+  // Not at the end of the dial: in TLS 1.3 a client learns only later that it is refused.
+  if (!answers.empty() && !std::exchange(answered_, true)) all_.reached.tell(address_, {});
   const bool over = lane_ == Lane::Snapshot && !answers.empty();
   // Source: hashicorp/raft net_transport.go: a connection that has carried a snapshot is closed.
   if (broken || over) fail(over ? SY_CLOSE_FINISHED : SY_CLOSE_PROTOCOL_ERROR);

@@ -62,6 +62,7 @@ private:
   const Lane lane_;
   Connection connection_;
   bool dialling_ = false;
+  bool answered_ = false; ///< on this connection
   bool writing_ = false;
   bool waiting_ = false;
   std::deque<Request> requests_; ///< without their answer
