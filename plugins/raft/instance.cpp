@@ -18,6 +18,9 @@ bool has_line(std::string_view lines, std::string_view wanted) {
   return false;
 }
 
+constexpr const char* kNobodyIsAsked =
+    " (without tls.verify_incoming none is asked for: turn that on, or verify_incoming_name off)";
+
 } // namespace
 
 Instance::Instance(Host host, std::string_view config)
@@ -45,6 +48,8 @@ void Instance::activate() {
 }
 
 void Instance::open() {
+  if (!config_.verify_incoming_name)
+    host_.log(SY_LOG_WARN, "verify_incoming_name is off: whoever is let in may vote and write");
   quiet_ = false;
   static_cast<void>(loops_.post(Node::kHome, [this] { outbounds_.reopen(); }));
 }
@@ -108,11 +113,13 @@ sy_status Instance::serve(std::uint32_t, Connection& offered) {
   if (draining_ || quiet_) return SY_CANCELLED;
   sy_connection_info info{};
   if (const auto error = offered.describe(info)) return error.value();
-  if (info.tls != 0 && !has_line(view(info.peer_names), config_.server_name)) {
+  const auto names = view(info.peer_names);
+  if (info.tls != 0 && config_.verify_incoming_name && !has_line(names, config_.server_name)) {
     metrics_.refused.add();
     host_.log(
         SY_LOG_WARN,
-        "refused a peer that shows no certificate of a server: wanted=" + config_.server_name +
+        "refused a peer that shows no certificate of a server" +
+            std::string{names.empty() ? kNobodyIsAsked : ""} + ": wanted=" + config_.server_name +
             " remote=" + static_cast<const char*>(info.remote));
     return SY_REFUSED;
   }

@@ -24,7 +24,7 @@ from raft_written import COMMANDS, ClusterTest
 from road import Road
 
 from certificates import SERVER_NAMES, Authority, client_context  # the path is set by raft_nodes
-from server import PLUGINS, SOAK, command
+from server import PLUGINS, SOAK, command, table
 
 LARGE = "x" * (1 << 20)
 PASSES = 3  # times what a follower waits for its leader, while a large snapshot comes
@@ -318,6 +318,47 @@ class Raft(ClusterTest):
             cluster.start(node)
         else:
             command("plugin", "swap", "raft", PLUGINS / "raft.so", "--socket", node.server.socket)
+
+    def test_a_server_that_only_hangs_up_is_not_reached(self):
+        with Cluster(self.directory, [Ours, Ours]) as cluster:
+            leader = cluster.leader()
+            (other,) = cluster.alive(leader)
+            seen = len(leader.server.lines)
+            other.stop()
+            leader.server.wait_for_line("cannot be reached", since=seen)
+            seen = len(leader.server.lines)
+            with socket.create_server(other.server.address) as listener:
+                listener.settimeout(LIMIT)
+                for _ in range(2):
+                    listener.accept()[0].close()
+            self.assertEqual([line for line in leader.server.lines[seen:] if "reached again" in line], [])
+            cluster.start(other)
+            leader.server.wait_for_line("reached again", since=seen)
+
+    def test_goes_from_clear_text_to_tls(self):
+        """By the steps of plugins/raft/README.md."""
+        authority = Authority(pathlib.Path(self.directory) / "ca")
+        certificate, key = authority.issue("server")
+        unasked = ", verify_incoming_name = false"
+        with Cluster(self.directory, [Ours, Ours], ours={"swap": {"pause": "10s"}}) as cluster:
+            clear = {node: node.server.file.read_text() for node in cluster.nodes}
+
+            def step(raft, *, swap=False, **verify):
+                tls = table("tls", {"ca": authority.certificate, "certificate": certificate, "key": key, **verify})
+                for node, text in clear.items():
+                    node.server.file.write_text(text.replace(f'node = "{node.name}"', f'node = "{node.name}"{raft}', 1) + "\n" + tls)
+                    command("reload", "--socket", node.server.socket)
+                    if swap:
+                        command("plugin", "swap", "raft", "--socket", node.server.socket)
+                    self.write(cluster)  # which takes both
+
+            step(unasked)
+            step(unasked, verify_outgoing=True, swap=True)
+            step(unasked, verify_outgoing=True, verify_incoming=True)
+            step("", verify_outgoing=True, verify_incoming=True)
+            self.check(cluster)
+            for node in cluster.nodes:
+                self.assertNotIn("refused a peer", node.server.log)
 
     def test_under_tls_only_a_server_may_speak(self):
         authority = Authority(pathlib.Path(self.directory) / "ca")

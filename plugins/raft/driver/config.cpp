@@ -104,6 +104,7 @@ Config parse_config(std::string_view json) {
   table.read("pre_vote", core.pre_vote);
   table.read("old_header", old_header);
   if (old_header) core.header_form = raftwire::HeaderForm::Old;
+  table.read("verify_incoming_name", config.verify_incoming_name);
   read_times(table, config);
   read_sizes(table, config);
   read_founders(table, core, config.founders);

@@ -17,6 +17,8 @@ struct Config {
 
   /// Under TLS the peer's certificate must name it: "server.<datacenter>.<domain>".
   std::string server_name;
+  /// That of who dials this server too. The host asks for none without tls.verify_incoming.
+  bool verify_incoming_name = true;
 
   raftwire::Limits limits;
 };
