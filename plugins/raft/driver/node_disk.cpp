@@ -61,15 +61,6 @@ void Node::open_core(std::uint64_t commit_index) {
   auto ballots = BallotFile::open(*disk_);
   if (!ballots) refuse("cannot read", directory + "/ballot", ballots.error());
   ballots_.emplace(std::move(*ballots));
-  // Received from a leader of a term that was not written yet. A term without a vote is always safe
-  // to enter: who votes in one has written that first.
-  auto ballot = ballots_->ballot();
-  if (ballot.term < meta.term) {
-    ballot = {meta.term, {}};
-    if (const auto saved = ballots_->save(ballot); !saved) {
-      refuse("cannot write", directory + "/ballot", saved.error());
-    }
-  }
   LogContent content;
   where.clear();
   std::random_device seed;
@@ -84,14 +75,29 @@ void Node::open_core(std::uint64_t commit_index) {
         "cuts the end of the log, which was being written when it stopped or is damaged where=\"" +
             directory + "/" + content.torn + '"');
   }
+  if (snapshot_ && snapshot_->name() == snapshot_name(meta, SnapshotOrigin::Taken) &&
+      log_->last_index() == 0) {
+    host_.log(
+        SY_LOG_ERROR,
+        "the log has gone: what followed entry " + std::to_string(meta.index) +
+            ", the last of the snapshot, is lost unless another server has it where=\"" +
+            directory + '"');
+  }
   const auto others = other_snapshots(*disk_, snapshot_.get());
   if (!others) refuse("cannot read", directory, others.error());
-  auto durable = raft::recover(ballot, meta, std::move(content), *log_);
+  auto durable = raft::recover(ballots_->ballot(), meta, std::move(content), *log_);
   if (!durable) {
     auto unused = directory;
     for (const auto& name : *others)
       unused += ", where " + name + " is unfinished, damaged at its end or outdated";
     refuse("cannot use the log in", unused, durable.error());
+  }
+  // Received from a leader of a term that was not written yet. A term without a vote is always safe
+  // to enter: who votes in one has written that first.
+  if (durable->ballot.term < meta.term) {
+    durable->ballot = {meta.term, {}};
+    if (const auto saved = ballots_->save(durable->ballot); !saved)
+      refuse("cannot write", directory + "/ballot", saved.error());
   }
   for (const auto& name : *others) {
     if (const auto done = disk_->remove(name); !done)

@@ -47,6 +47,7 @@ Log::open(Disk& disk, const LogSettings& settings, LogContent& content, std::str
       return found.error();
     }
     if (!found->begun) {
+      content.torn = segment_name(number) + " at 0";
       if (const auto removed = disk.remove(segment_name(number)); !removed) return removed.error();
       continue;
     }
@@ -117,7 +118,9 @@ result<Durable>
 recover(const Ballot& ballot, const SnapshotMeta& snapshot, LogContent content, Log& log) {
   const auto& terms = content.terms;
   const auto empty = log.first_index() > log.last_index();
-  if (!empty && ballot.term < terms.last_term()) return LogError::BallotOutdated;
+  // A term is written before anything that the log has of it, a reset too.
+  if (empty ? ballot.term == 0 && log.last_index() > 0 : ballot.term < terms.last_term())
+    return LogError::BallotOutdated;
 
   // The snapshot was installed and the log not yet cut: what it has is not what follows.
   const bool behind = log.last_index() < snapshot.index;

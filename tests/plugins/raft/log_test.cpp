@@ -430,6 +430,8 @@ TEST(RaftLog, RefusesWhatCannotBe) {
   EXPECT_EQ(recover({3, {}}, {5, 1, {}, 1}, {terms, {}}, *log).error(), LogError::EntriesMissing);
   EXPECT_EQ(recover({2, {}}, {7, 1, {}, 1}, {terms, {}}, *log).error(), LogError::BallotOutdated);
   EXPECT_TRUE(recover({3, {}}, {7, 1, {}, 1}, {terms, {}}, *log));
+  log->reset(21);
+  EXPECT_EQ(recover({}, {20, 3, {}, 1}, {}, *log).error(), LogError::BallotOutdated);
 }
 
 TEST(RaftChecksum, IsCastagnoli) {
