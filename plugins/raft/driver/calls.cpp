@@ -93,6 +93,15 @@ void Calls::passed(std::uint64_t index, std::vector<Finished>& into) {
   }
 }
 
+void Calls::not_restored(const std::string& why, std::vector<Finished>& into) {
+  const auto restore = std::ranges::find_if(awaiting_, [this](const auto& awaiting) {
+    return std::holds_alternative<Call::Restore>(find(awaiting.second)->what);
+  });
+  if (restore == awaiting_.end()) return;
+  const auto text = "it holds in the cluster, but this server applies nothing more: " + why;
+  finish(restore->second, SY_INTERNAL, 0, text, into);
+}
+
 void Calls::expire(Time now, std::vector<Finished>& into) {
   while (next_deadline() <= now) {
     finish(

@@ -91,6 +91,10 @@ public:
   /// What awaits anything up to `index` ends: it is applied, by one that says no results.
   void passed(std::uint64_t index, std::vector<Finished>& into);
 
+  /// A restore that awaits its index ends as failed: it is in the log, and is not applied for
+  /// `why`.
+  void not_restored(const std::string& why, std::vector<Finished>& into);
+
   [[nodiscard]] bool empty() const noexcept { return calls_.empty(); }
 
   /// True if a call awaits an index up to `index`.

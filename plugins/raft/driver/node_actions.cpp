@@ -149,6 +149,7 @@ void Node::carry_out(CallDone& action, Effects& effects) {
       return calls_.finish(action.call, SY_OK, action.index, {}, finished);
     }
     calls_.await(action.call, action.index);
+    if (!machine_error_.empty()) calls_.not_restored(machine_error_, finished);
     return;
   case Outcome::NotLeader:
     if (!disk_error_.empty()) return end(SY_INTERNAL, disk_error_.c_str());

@@ -58,6 +58,7 @@ void Node::run_machine(std::unique_lock<std::mutex>& lock) {
       machine_has(has, index);
       Effects effects;
       calls_.passed(applied_, effects.finished);
+      if (!machine_error_.empty()) calls_.not_restored(machine_error_, effects.finished);
       tell_ended(effects, lock);
     } else {
       machine_placed_ = false; // it takes the file when its turn comes
@@ -196,7 +197,8 @@ void Node::tell_leadership(std::unique_lock<std::mutex>& lock) {
 void Node::machine_has(std::optional<std::uint64_t> applied, std::uint64_t restored) {
   if (applied && *applied < restored) {
     return machine_failed(
-        "the state machine has not kept the snapshot that it restored: its disk may be full");
+        "the state machine has not kept the snapshot that it restored: its disk may be full. Make "
+        "room, and swap its plugin or restart");
   }
   // Also where that is less than before: after a restart a persistent one is ahead of what is known
   // to be committed, and a leader's snapshot may take it back.
