@@ -309,6 +309,15 @@ std::shared_ptr<const SnapshotFile> Node::snapshot_of(const SnapshotMeta& meta) 
   return known_snapshot_;
 }
 
+void Node::cannot_read(const SnapshotMeta& meta) {
+  const std::lock_guard lock{mutex_};
+  unreadable_ = meta;
+}
+
+bool Node::snapshot_is_unreadable() const {
+  return snapshot_ && unreadable_ == snapshot_->meta();
+}
+
 void Node::bind(const std::shared_ptr<const Machine>& machine) {
   exchange({}, machine);
 }
@@ -446,6 +455,7 @@ void Node::health() {
   if (disk_stands_still()) throw Failure{SY_TIMED_OUT, kDiskStandsStill};
   if (!machine_error_.empty()) throw Failure{SY_INTERNAL, machine_error_};
   if (!snapshot_error_.empty()) throw Failure{SY_INTERNAL, snapshot_error_};
+  if (snapshot_is_unreadable()) throw Failure{SY_INTERNAL, kSnapshotUnreadable};
   if (core_ && core_->role() != Role::Leader && core_->contradicted_since()) {
     throw Failure{
         SY_INTERNAL,

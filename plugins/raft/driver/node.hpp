@@ -150,6 +150,9 @@ public:
   /// The file of the snapshot that is to be sent; null: the core knows a newer one. Any thread.
   [[nodiscard]] std::shared_ptr<const SnapshotFile> snapshot_of(const SnapshotMeta& meta);
 
+  /// That one cannot be sent to its end: the next is taken as soon as there can be one. Any thread.
+  void cannot_read(const SnapshotMeta& meta);
+
   // Applications. As in switchyard/raft/consensus.h. Any thread.
 
   sy_status call(Call call);
@@ -324,6 +327,10 @@ private:
   void restore_received(std::unique_lock<std::mutex>& lock);
   void maybe_take_snapshot(std::unique_lock<std::mutex>& lock);
   void refuse_snapshot_calls(std::unique_lock<std::mutex>& lock);
+  static constexpr const char* kSnapshotUnreadable =
+      "the latest snapshot, which another server needs, cannot be read: the next write to the "
+      "cluster leads to one that takes its place";
+  [[nodiscard]] bool snapshot_is_unreadable() const;
   void snapshot_taken(
       const SnapshotMeta& meta, std::shared_ptr<const SnapshotFile> file, const std::string& error);
   void announce_saved();
@@ -394,7 +401,8 @@ private:
   // Snapshots.
   std::shared_ptr<const SnapshotFile> snapshot_; ///< the latest, durable
   std::shared_ptr<const SnapshotFile>
-      known_snapshot_; ///< the latest that the core knows, and sends
+      known_snapshot_;                     ///< the latest that the core knows, and sends
+  std::optional<SnapshotMeta> unreadable_; ///< as cannot_read() was last told
   bool taking_snapshot_ = false;
   std::uint64_t snapshot_tried_ = 0;        ///< not again before so many more are applied
   std::vector<CallId> snapshot_calls_;      ///< that wait for a capture

@@ -352,7 +352,8 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   const auto taken = std::max(snapshot_ ? snapshot_->meta().index : 0, snapshot_tried_);
   // One that has failed may have part of a batch in its state, behind applied_.
   if (taking_snapshot_ || restored_ != 0 || !machine_usable() || !machine_placed_) return;
-  if (!asked && applied_ < taken + settings_.snapshot_threshold) return;
+  const bool mends = snapshot_is_unreadable() && snapshot_tried_ <= unreadable_->index; // once
+  if (!asked && applied_ < taken + (mends ? 1 : settings_.snapshot_threshold)) return;
 
   Effects effects;
   // The core may not know yet of the latest.
@@ -360,7 +361,9 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   const auto point = applied_ > have ? core_->snapshot_point(applied_) : std::nullopt;
   if (!point) {
     for (const auto call : std::exchange(snapshot_calls_, {})) {
-      if (have == applied_ && have != 0) {
+      if (have == applied_ && snapshot_is_unreadable()) {
+        calls_.finish(call, SY_RAFT_NOT_NOW, 0, kSnapshotUnreadable, effects.finished);
+      } else if (have == applied_ && have != 0) {
         calls_.finish(call, SY_OK, have, {}, effects.finished);
       } else {
         calls_.finish(

@@ -140,15 +140,18 @@ void Outbound::fill_output() {
     if (!next)
       all_.host.log(
           SY_LOG_ERROR,
-          "the snapshot cannot be read that another server needs; the next one takes its place "
-          "(switchyard cluster snapshot) why=" +
+          "the snapshot cannot be read that another server needs; the next write leads to one "
+          "that takes its place why=" +
               next.error().message());
     auto bytes = next ? std::optional{Bytes{next->begin(), next->end()}} : std::nullopt;
     static_cast<void>(
         all_.loops.post(Node::kHome, [this, alive, generation, part = std::move(bytes)] {
           if (!*alive || generation != generation_) return;
           snapshot_reading_ = false;
-          if (!part) return fail(SY_CLOSE_INTERNAL);
+          if (!part) {
+            all_.node->cannot_read(std::get<SendSnapshot>(requests_.front().what.message).meta);
+            return fail(SY_CLOSE_INTERNAL);
+          }
           // Behind the last part the other side has to restore it too before it answers.
           const auto scale = part->empty() ? snapshot_size_ / kTimeoutScale : 0;
           requests_.front().deadline =

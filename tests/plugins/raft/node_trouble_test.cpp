@@ -181,11 +181,57 @@ TEST_F(RaftTrouble, KeepsAndNamesASnapshotWithADamagedEnd) {
   EXPECT_TRUE(std::filesystem::exists(file));
 }
 
+/// It would vote again in a term in which it has.
+TEST_F(RaftTrouble, DoesNotStartWithoutItsBallotBesideASnapshotEither) {
+  lead_with_one();
+  const auto ballot = std::filesystem::path{directory} / "ballot";
+  const auto kept = ballot.string() + ".kept";
+  const auto is_refused = [&] {
+    restart();
+    std::filesystem::rename(ballot, kept);
+    EXPECT_THAT(
+        [&] { node->begin({}); },
+        testing::ThrowsMessage<Failure>(testing::HasSubstr("record of term and vote")));
+    restart();
+    std::filesystem::rename(kept, ballot);
+  };
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  is_refused();
+
+  node->begin({});
+  node->bind(two.machine());
+  ASSERT_TRUE(adds_nonvoter("s3"));
+  ASSERT_EQ(begin_call(Call::Restore{file_of("another book"), 0}).get().status, SY_OK);
+  is_refused();
+}
+
+TEST_F(RaftTrouble, SaysThatTheLogBesideItsSnapshotHasGone) {
+  lead_with_one();
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  restart();
+  std::filesystem::resize_file(std::filesystem::path{directory} / segment_name(1), 0);
+  node->begin({});
+  EXPECT_THAT(host.lines(), testing::Contains(testing::HasSubstr(segment_name(1) + " at 0")));
+  EXPECT_THAT(host.lines(), testing::Contains(testing::HasSubstr("the log has gone")));
+}
+
+TEST_F(RaftTrouble, ReplacesASnapshotThatCannotBeReadAtTheNextWrite) {
+  lead_with_one();
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  const auto damaged = snapshot_on_disk()->meta();
+  node->cannot_read(damaged);
+  EXPECT_THAT(trouble(), testing::HasSubstr("cannot be read"));
+  EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_RAFT_NOT_NOW);
+  EXPECT_EQ(apply("b"), "2");
+  EXPECT_TRUE(comes([&] { return trouble().empty() && node->snapshot_of(damaged) == nullptr; }));
+}
+
 TEST_F(RaftTrouble, AppliesNothingToAStateMachineThatHasNotKeptASnapshot) {
   lead_with_one();
   one.keeps = false;
-  const auto restored = begin_call(Call::Restore{file_of("another book"), 0});
-  EXPECT_TRUE(comes([&] { return !trouble().empty(); }));
+  auto restored = begin_call(Call::Restore{file_of("another book"), 0});
+  ASSERT_EQ(restored.wait_for(60s), std::future_status::ready);
+  EXPECT_THAT(restored.get().error, testing::HasSubstr("this server applies nothing more"));
   EXPECT_THAT(trouble(), testing::HasSubstr("has not kept the snapshot"));
   EXPECT_THAT(one.written(), testing::ElementsAre("a"));
 
