@@ -67,6 +67,18 @@ void Instance::activate() {
   streams_.begin();
 }
 
+void Instance::health() {
+  const auto machine = server_.machine();
+  if (const auto damage = machine ? machine->damage() : ""; !damage.empty()) {
+    throw Failure{
+        SY_INTERNAL,
+        "the state is damaged: stop the server and move the catalog's data_dir away, then raft "
+        "makes "
+        "it anew: " +
+            damage};
+  }
+}
+
 void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
   streams_.end();
   server_.router().hold_no_more();

@@ -26,6 +26,9 @@ public:
 
   void activate();
 
+  /// Fails from when a read has met damage in the state.
+  void health();
+
   [[nodiscard]] sy_status serve(std::uint32_t, Connection& offered) {
     return archives_.serve(offered);
   }

@@ -74,6 +74,28 @@ class Catalog(Clustered):
         aside.rename(directory)
         command("plugin", "swap", "catalog", "--socket", member.server.socket)
 
+    def test_damage_in_the_state_is_told_with_its_cure(self):
+        (member,) = self.cluster(1)
+        until(member.serves, "a leader")
+        value = random.Random(1).randbytes(200_000)
+        self.assertTrue(self.ask(member, "KVS.Apply", {"Op": "cas", "DirEnt": {"Key": "large", "Value": value}}))
+        member.server.stop()
+        directory = pathlib.Path(member.plugins["catalog"]["config"]["data_dir"])
+        (file,) = directory.glob("state-*/*.sst")
+        file.write_bytes(file.read_bytes().replace(value[100_000:100_016], bytes(16)))
+        member.start()
+
+        def read():
+            with contextlib.closing(Speaker(member.server.address)) as speaker:
+                return speaker.call("KVS.Get", pack({"Key": "large"}))
+
+        self.assertIn("Corruption", read()[0])
+        member.server.wait_for_line("the state is damaged: stop the server and move the catalog's data_dir away")
+        member.server.stop()
+        directory.rename(directory.with_name("damaged"))
+        member.start()
+        self.assertEqual(read()[1]["Entries"][0]["Value"], value)
+
     def test_a_reload_leads_to_no_other_state(self):
         (member,) = self.cluster(1)
         until(member.serves, "a leader")

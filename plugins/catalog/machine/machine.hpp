@@ -44,6 +44,9 @@ public:
   /// How often a snapshot has taken the place of the state in this directory. Any thread.
   [[nodiscard]] std::uint64_t restores() const;
 
+  /// As Store::damage(), of the state now.
+  [[nodiscard]] std::string damage() const { return store()->damage(); }
+
   /// Ready once this has gone and nobody reads its state any more. For one caller.
   [[nodiscard]] std::future<void> closed() { return store()->closed(); }
 

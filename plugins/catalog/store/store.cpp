@@ -36,13 +36,10 @@ std::string_view view(const rocksdb::Slice& slice) {
 }
 
 void throw_unless_ok(const rocksdb::Status& status, std::string_view what) {
-  if (!status.ok()) throw Failure{SY_CLOSED, std::string{what} + ": " + status.ToString()};
-}
-
-bool found(const rocksdb::Status& status) {
-  if (status.IsNotFound()) return false;
-  throw_unless_ok(status, "the state cannot be read");
-  return true;
+  if (status.ok()) return;
+  // Before RocksDB's words, which may be long. It stays at an error of a flush.
+  const auto* cure = status.IsNoSpace() ? " (make room, then swap the catalog or restart): " : ": ";
+  throw Failure{SY_CLOSED, std::string{what} + cure + status.ToString()};
 }
 
 /// Behind all keys that begin with `prefix`; empty: nothing is.
@@ -68,7 +65,7 @@ struct Bounds {
   rocksdb::ReadOptions options;
 };
 
-void visit_all(
+rocksdb::Status visit_all(
     rocksdb::Iterator& at,
     std::string_view prefix,
     std::string_view from,
@@ -77,7 +74,7 @@ void visit_all(
     const auto key = view(at.key());
     if (!key.starts_with(prefix) || !visit(key, view(at.value()))) break;
   }
-  throw_unless_ok(at.status(), "the state cannot be read");
+  return at.status();
 }
 
 /// In the place of RocksDB's file LOG, at which Debian's 7.8 ends the process by an assertion once
@@ -122,9 +119,24 @@ options_of(std::shared_ptr<rocksdb::EventListener> listener, Store::Complain com
 
 } // namespace
 
-Snapshot::Snapshot(std::shared_ptr<rocksdb::DB> database, std::uint64_t index)
+bool Database::found(const rocksdb::Status& status) {
+  if (status.IsNotFound()) return false;
+  if (status.IsCorruption()) {
+    const std::lock_guard lock{mutex_};
+    if (damage_.empty()) damage_ = status.ToString();
+  }
+  throw_unless_ok(status, "the state cannot be read");
+  return true;
+}
+
+std::string Database::damage() const {
+  const std::lock_guard lock{mutex_};
+  return damage_;
+}
+
+Snapshot::Snapshot(std::shared_ptr<Database> database, std::uint64_t index)
     : database_{std::move(database)},
-      snapshot_{std::make_shared<rocksdb::ManagedSnapshot>(database_.get())},
+      snapshot_{std::make_shared<rocksdb::ManagedSnapshot>(database_->rocks.get())},
       index_{index} {}
 
 Snapshot::Snapshot(const Snapshot& same, std::uint64_t index)
@@ -133,17 +145,17 @@ Snapshot::Snapshot(const Snapshot& same, std::uint64_t index)
 bool Snapshot::get(std::string_view key, std::string& record) const {
   rocksdb::ReadOptions options;
   options.snapshot = snapshot_->snapshot();
-  return found(database_->Get(options, slice(key), &record));
+  return database_->found(database_->rocks->Get(options, slice(key), &record));
 }
 
 void Snapshot::scan(std::string_view prefix, std::string_view from, const Visit& visit) const {
   Bounds bounds{prefix};
   bounds.options.snapshot = snapshot_->snapshot();
-  const std::unique_ptr<rocksdb::Iterator> at{database_->NewIterator(bounds.options)};
-  visit_all(*at, prefix, from, visit);
+  const std::unique_ptr<rocksdb::Iterator> at{database_->rocks->NewIterator(bounds.options)};
+  database_->found(visit_all(*at, prefix, from, visit));
 }
 
-Changes::Changes(std::shared_ptr<rocksdb::DB> database, RecentRecords* recent)
+Changes::Changes(std::shared_ptr<Database> database, RecentRecords* recent)
     : database_{std::move(database)},
       recent_{recent},
       batch_{rocksdb::BytewiseComparator(), 0, true} {}
@@ -159,7 +171,8 @@ bool Changes::get(std::string_view key, std::string& record) const {
   }
   // RocksDB does not say const of what only reads.
   auto& batch = const_cast<rocksdb::WriteBatchWithIndex&>(batch_);
-  if (!found(batch.GetFromBatchAndDB(database_.get(), {}, slice(key), &record))) return false;
+  if (!database_->found(batch.GetFromBatchAndDB(database_->rocks.get(), {}, slice(key), &record)))
+    return false;
   if (recent_ != nullptr) recent_->add(key, record);
   return true;
 }
@@ -169,8 +182,10 @@ void Changes::scan(std::string_view prefix, std::string_view from, const Visit& 
   const Bounds bounds{prefix};
   // The batch needs the bounds, too: or it steps over all that it has erased behind the prefix.
   const std::unique_ptr<rocksdb::Iterator> at{batch.NewIteratorWithBase(
-      database_->DefaultColumnFamily(), database_->NewIterator(bounds.options), &bounds.options)};
-  visit_all(*at, prefix, from, visit);
+      database_->rocks->DefaultColumnFamily(),
+      database_->rocks->NewIterator(bounds.options),
+      &bounds.options)};
+  database_->found(visit_all(*at, prefix, from, visit));
 }
 
 void Changes::put(std::string_view key, std::string_view record) {
@@ -258,12 +273,13 @@ Store::Store(const std::string& directory, Durable durable, Complain complain)
   throw_unless_ok(
       rocksdb::DB::Open(options_of(flushes_, std::move(complain)), directory, &opened),
       "the state in " + directory + " cannot be opened");
-  database_.reset(opened, [closed = closed_](rocksdb::DB* database) {
-    delete database;
-    closed->set_value();
-  });
+  database_.reset(
+      new Database{std::unique_ptr<rocksdb::DB>{opened}}, [closed = closed_](Database* database) {
+        delete database;
+        closed->set_value();
+      });
   std::string record;
-  const bool any = found(database_->Get({}, slice(kApplied), &record));
+  const bool any = database_->found(database_->rocks->Get({}, slice(kApplied), &record));
   written_ = any ? decode_index(record) : 0;
   latest_ = std::make_shared<Snapshot>(database_, written_);
 }
@@ -304,9 +320,9 @@ void Store::write(rocksdb::WriteBatch& batch, std::uint64_t index) {
   throw_unless_ok(batch.Put(slice(kApplied), encode_index(index)), "a change cannot be noted");
   rocksdb::WriteOptions options;
   options.disableWAL = true;
-  throw_unless_ok(database_->Write(options, &batch), "the state cannot be written");
+  throw_unless_ok(database_->rocks->Write(options, &batch), "the state cannot be written");
   written_ = index;
-  flushes_->committed(database_->GetLatestSequenceNumber(), index);
+  flushes_->committed(database_->rocks->GetLatestSequenceNumber(), index);
 }
 
 void Store::flush() {
@@ -325,7 +341,7 @@ void Store::flush(bool wait) {
   rocksdb::FlushOptions options;
   options.wait = wait;
   options.allow_write_stall = true;
-  throw_unless_ok(database_->Flush(options), "the state cannot be made durable");
+  throw_unless_ok(database_->rocks->Flush(options), "the state cannot be made durable");
 }
 
 } // namespace switchyard::catalog

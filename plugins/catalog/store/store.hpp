@@ -18,12 +18,31 @@
 
 namespace switchyard::catalog {
 
+/// RocksDB, and the damage that reading has met in it: of that it tells the reader alone. Any
+/// thread.
+class Database {
+public:
+  explicit Database(std::unique_ptr<rocksdb::DB> opened) : rocks{std::move(opened)} {}
+
+  /// Of the end of a read: false if there is no such record. Throws Failure.
+  bool found(const rocksdb::Status& status);
+
+  /// What RocksDB has said of the first damage; empty while none has been met.
+  [[nodiscard]] std::string damage() const;
+
+  const std::unique_ptr<rocksdb::DB> rocks;
+
+private:
+  mutable std::mutex mutex_;
+  std::string damage_;
+};
+
 /// The state at one index. Keeps what it sees: hold it for one answer. Any thread.
 class Snapshot final : public Reader {
 public:
   using Reader::scan;
 
-  Snapshot(std::shared_ptr<rocksdb::DB> database, std::uint64_t index);
+  Snapshot(std::shared_ptr<Database> database, std::uint64_t index);
 
   /// The records of `same`, as commands up to `index` have left them.
   Snapshot(const Snapshot& same, std::uint64_t index);
@@ -35,7 +54,7 @@ public:
   [[nodiscard]] std::uint64_t index() const noexcept { return index_; }
 
 private:
-  std::shared_ptr<rocksdb::DB> database_;
+  std::shared_ptr<Database> database_;
   std::shared_ptr<rocksdb::ManagedSnapshot> snapshot_;
   std::uint64_t index_;
 };
@@ -46,7 +65,7 @@ public:
   using Reader::scan;
 
   /// `recent`, unless null, outlives this; it is kept in step with what this reads.
-  Changes(std::shared_ptr<rocksdb::DB> database, RecentRecords* recent);
+  Changes(std::shared_ptr<Database> database, RecentRecords* recent);
   ~Changes() override;
 
   bool get(std::string_view key, std::string& record) const override;
@@ -66,7 +85,7 @@ private:
   /// As if no more than the first `count` keys had been touched.
   void untouch(std::size_t count);
 
-  std::shared_ptr<rocksdb::DB> database_;
+  std::shared_ptr<Database> database_;
   RecentRecords* const recent_;
   rocksdb::WriteBatchWithIndex batch_;
   std::vector<std::string> touched_;
@@ -99,6 +118,9 @@ public:
   /// Index of the last command that is in the state. 0: none.
   [[nodiscard]] std::uint64_t applied() const;
 
+  /// As Database::damage().
+  [[nodiscard]] std::string damage() const { return database_->damage(); }
+
   /// Changes that may be committed. One at a time, and not for longer than this lives.
   [[nodiscard]] Changes begin() { return {database_, &recent_}; }
 
@@ -128,7 +150,7 @@ private:
 
   const std::shared_ptr<Flushes> flushes_;
   const std::shared_ptr<std::promise<void>> closed_ = std::make_shared<std::promise<void>>();
-  std::shared_ptr<rocksdb::DB> database_;
+  std::shared_ptr<Database> database_;
   RecentRecords recent_;
   std::uint64_t written_ = 0; ///< the index that the database has
   mutable std::mutex mutex_;
