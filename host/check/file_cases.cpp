@@ -124,7 +124,7 @@ void try_configurations(const PluginCheck& trial, const Examined& plugin, CaseRe
   if (!staging) return result.find(staging.error().text);
   auto staged = staging->stage({name, path, "the command line"});
   if (!staged) return result.find(staged.error().text);
-  if (staged->name(plugin.manifest.id, plugin.manifest.version, 1) == 0)
+  if (!staged->name(plugin.manifest.id, plugin.manifest.version, 1))
     return result.find("its copy in " + staging->path() + " cannot be named");
 
   ProbeRequest request{

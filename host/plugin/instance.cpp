@@ -337,12 +337,13 @@ OrRefusal<void> Instance::verify() {
     s.file.reset();
     return s.failed(verified.error());
   }
-  s.generation =
+  const auto named =
       s.file->name(verified->manifest.id, verified->manifest.version, s.origin.generation);
-  if (s.generation == 0) {
-    return s.failed(
-        refuse(StagingFailed, s.config.name, {s.path, s.around.staging.path(), "no name is free"}));
+  if (!named) {
+    return s.failed(refuse(
+        StagingFailed, s.config.name, {s.path, s.around.staging.path(), named.error().message()}));
   }
+  s.generation = *named;
   s.verified = *std::move(verified);
   s.state = PluginState::Verified;
   return {};

@@ -259,7 +259,7 @@ StagedFile::~StagedFile() {
   if (file_.open() && !kept_) ::unlink(path_.c_str());
 }
 
-std::uint32_t
+boost::system::result<std::uint32_t>
 StagedFile::name(std::string_view id, std::string_view version, std::uint32_t generation) {
   const auto directory = path_.substr(0, path_.rfind('/') + 1);
   const auto stem =
@@ -271,7 +271,7 @@ StagedFile::name(std::string_view id, std::string_view version, std::uint32_t ge
       path_ = std::move(path);
       return generation;
     }
-    if (errno != EEXIST) return 0;
+    if (errno != EEXIST) return boost::system::error_code{errno, boost::system::system_category()};
   }
 }
 

@@ -37,8 +37,8 @@ public:
   [[nodiscard]] const std::string& signature() const noexcept { return signature_; }
 
   /// Renames it to "<id>-<version>-<first 8 of sha256>-g<n>.so" with the first free n from
-  /// `generation` on, which it returns; 0 when the directory does not let it.
-  [[nodiscard]] std::uint32_t
+  /// `generation` on, which it returns; or what the system says.
+  [[nodiscard]] boost::system::result<std::uint32_t>
   name(std::string_view id, std::string_view version, std::uint32_t generation);
 
   /// Leaves it where it is: its code stays in memory and a backtrace needs it.
