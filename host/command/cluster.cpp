@@ -63,9 +63,10 @@ std::string peers_text(const json::object& answer) {
     shown += "this server is no member: it has been removed, or is still being added. Ask one of "
              "those above\n";
   } else if (leaderless) {
-    shown += "no leader is known: a majority of the servers has to run and to reach each other "
-             "(the log says whom this one cannot reach, and why). If it is lost for good, "
-             "see \"switchyard cluster recover\"\n";
+    shown +=
+        "no leader is known: a majority of the servers has to run and to reach each other "
+        "(the log says whom this one cannot reach, and why; \"switchyard status\" whether "
+        "its own disk has failed). If it is lost for good, see \"switchyard cluster recover\"\n";
   }
   const auto* machine = answer.if_contains("state_machine");
   if (machine != nullptr && *machine == false) {
