@@ -294,9 +294,10 @@ std::string TlsContexts::outdated(std::time_t now) const {
       const auto which =
           each == certificates.front()
               ? "tls.certificate: the certificate"
-              : "tls.ca: the certificate of the authority " + printed([&](BIO* text) {
-                  X509_NAME_print_ex(text, X509_get_subject_name(each), 0, XN_FLAG_RFC2253);
-                });
+              : std::string{chain.is_trusted(each) ? "tls.ca" : "tls.certificate"} +
+                    ": the certificate of the authority " + printed([&](BIO* text) {
+                      X509_NAME_print_ex(text, X509_get_subject_name(each), 0, XN_FLAG_RFC2253);
+                    });
       return which + what + printed([&](BIO* text) { ASN1_TIME_print(text, time); });
     };
     const auto* begins = X509_get0_notBefore(each);

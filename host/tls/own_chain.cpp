@@ -2,6 +2,7 @@
 
 #include <openssl/err.h>
 
+#include <algorithm>
 #include <new>
 
 namespace switchyard::host {
@@ -41,6 +42,12 @@ OwnChain::OwnChain(SSL_CTX* context, std::time_t now, int purpose)
 std::vector<const X509*> OwnChain::certificates() const {
   if (error_ != X509_V_OK) return {X509_STORE_CTX_get0_cert(check_.get())};
   return to_vector(X509_STORE_CTX_get0_chain(check_.get()));
+}
+
+bool OwnChain::is_trusted(const X509* certificate) const {
+  const auto all = certificates();
+  return std::ranges::find(all, certificate) - all.begin() >=
+         X509_STORE_CTX_get_num_untrusted(check_.get());
 }
 
 } // namespace switchyard::host

@@ -26,6 +26,9 @@ public:
   /// The own one first, and alone if there is no way. They live as long as this.
   [[nodiscard]] std::vector<const X509*> certificates() const;
 
+  /// One of those is an authority of the context, and not an intermediate behind its certificate.
+  [[nodiscard]] bool is_trusted(const X509* certificate) const;
+
 private:
   std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check_;
   int error_ = X509_V_OK;
