@@ -19,7 +19,7 @@ bool has_line(std::string_view lines, std::string_view wanted) {
 }
 
 constexpr const char* kNobodyIsAsked =
-    " (without tls.verify_incoming none is asked for: turn that on, or verify_incoming_name off)";
+    " (if tls.verify_incoming is off, none is asked for: see raft's verify_incoming_name)";
 
 } // namespace
 

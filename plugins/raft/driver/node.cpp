@@ -311,7 +311,9 @@ std::shared_ptr<const SnapshotFile> Node::snapshot_of(const SnapshotMeta& meta) 
 
 void Node::cannot_read(const SnapshotMeta& meta) {
   const std::lock_guard lock{mutex_};
-  unreadable_ = meta;
+  if (std::exchange(unreadable_, meta) == meta) return;
+  mend_untried_ = true;
+  work_.notify_one();
 }
 
 bool Node::snapshot_is_unreadable() const {

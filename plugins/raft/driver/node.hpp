@@ -328,9 +328,10 @@ private:
   void maybe_take_snapshot(std::unique_lock<std::mutex>& lock);
   void refuse_snapshot_calls(std::unique_lock<std::mutex>& lock);
   static constexpr const char* kSnapshotUnreadable =
-      "the latest snapshot, which another server needs, cannot be read: the next write to the "
-      "cluster leads to one that takes its place";
+      "the latest snapshot, which another server needs, cannot be read: another takes its place "
+      "once something has been written since; if that fails, \"switchyard cluster snapshot\"";
   [[nodiscard]] bool snapshot_is_unreadable() const;
+  [[nodiscard]] bool can_mend_snapshot() const;
   void snapshot_taken(
       const SnapshotMeta& meta, std::shared_ptr<const SnapshotFile> file, const std::string& error);
   void announce_saved();
@@ -403,6 +404,7 @@ private:
   std::shared_ptr<const SnapshotFile>
       known_snapshot_;                     ///< the latest that the core knows, and sends
   std::optional<SnapshotMeta> unreadable_; ///< as cannot_read() was last told
+  bool mend_untried_ = false;              ///< no snapshot has been begun for that
   bool taking_snapshot_ = false;
   std::uint64_t snapshot_tried_ = 0;        ///< not again before so many more are applied
   std::vector<CallId> snapshot_calls_;      ///< that wait for a capture

@@ -22,8 +22,14 @@ bool Node::machine_due() const {
           (leadership_ || !snapshot_calls_.empty())) ||
          (machine_usable() && !machine_placed_ && installed()) ||
          (machine_usable() && machine_placed_ &&
-          (leadership_ || (!snapshot_calls_.empty() && !taking_snapshot_ && restored_ == 0) ||
+          (leadership_ ||
+           ((!snapshot_calls_.empty() || can_mend_snapshot()) && !taking_snapshot_ &&
+            restored_ == 0) ||
            (installed() && applied_ < apply_to_)));
+}
+
+bool Node::can_mend_snapshot() const {
+  return mend_untried_ && snapshot_is_unreadable() && applied_ > unreadable_->index;
 }
 
 /// The next thing that is due.
@@ -84,7 +90,11 @@ void Node::run_machine(std::unique_lock<std::mutex>& lock) {
     tell_leadership(lock);
     return;
   }
-  if (!machine_placed_ && !place_machine(lock)) return;
+  if (!machine_placed_ && !place_machine(lock)) {
+    Effects effects;
+    if (!machine_error_.empty()) calls_.not_restored(machine_error_, effects.finished);
+    return tell_ended(effects, lock);
+  }
   tell_leadership(lock);
   if (!machine_placed_) return; // another one has come meanwhile
   if (installed() && applied_ < apply_to_) apply_some(lock);
@@ -352,8 +362,11 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   const auto taken = std::max(snapshot_ ? snapshot_->meta().index : 0, snapshot_tried_);
   // One that has failed may have part of a batch in its state, behind applied_.
   if (taking_snapshot_ || restored_ != 0 || !machine_usable() || !machine_placed_) return;
-  const bool mends = snapshot_is_unreadable() && snapshot_tried_ <= unreadable_->index; // once
-  if (!asked && applied_ < taken + (mends ? 1 : settings_.snapshot_threshold)) return;
+  if (can_mend_snapshot()) {
+    mend_untried_ = false;
+  } else if (!asked && applied_ < taken + settings_.snapshot_threshold) {
+    return;
+  }
 
   Effects effects;
   // The core may not know yet of the latest.

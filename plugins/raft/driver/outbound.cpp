@@ -140,9 +140,7 @@ void Outbound::fill_output() {
     if (!next)
       all_.host.log(
           SY_LOG_ERROR,
-          "the snapshot cannot be read that another server needs; the next write leads to one "
-          "that takes its place why=" +
-              next.error().message());
+          "the snapshot cannot be read that another server needs why=" + next.error().message());
     auto bytes = next ? std::optional{Bytes{next->begin(), next->end()}} : std::nullopt;
     static_cast<void>(
         all_.loops.post(Node::kHome, [this, alive, generation, part = std::move(bytes)] {

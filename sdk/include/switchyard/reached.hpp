@@ -14,8 +14,7 @@ class Reached {
 public:
   explicit Reached(const Host& host) noexcept : host_{host} {}
 
-  /// A dial of `address` has ended: `problem` says why there is no connection, and is empty when
-  /// there is one.
+  /// `problem` says why `address` was not reached, and is empty when it was.
   void tell(const std::string& address, std::string_view problem) {
     if (problem.empty()) {
       if (missed_.erase(address) > 0) host_.log(SY_LOG_INFO, "reached again address=" + address);

@@ -215,7 +215,7 @@ TEST_F(RaftTrouble, SaysThatTheLogBesideItsSnapshotHasGone) {
   EXPECT_THAT(host.lines(), testing::Contains(testing::HasSubstr("the log has gone")));
 }
 
-TEST_F(RaftTrouble, ReplacesASnapshotThatCannotBeReadAtTheNextWrite) {
+TEST_F(RaftTrouble, ReplacesASnapshotThatCannotBeReadOnceThereIsAnEntryBehindIt) {
   lead_with_one();
   ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
   const auto damaged = snapshot_on_disk()->meta();
@@ -224,6 +224,12 @@ TEST_F(RaftTrouble, ReplacesASnapshotThatCannotBeReadAtTheNextWrite) {
   EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_RAFT_NOT_NOW);
   EXPECT_EQ(apply("b"), "2");
   EXPECT_TRUE(comes([&] { return trouble().empty() && node->snapshot_of(damaged) == nullptr; }));
+
+  wait_for_files(); // the one before has been removed
+  const auto next = snapshot_on_disk()->meta();
+  EXPECT_EQ(apply("c"), "3");
+  node->cannot_read(next);
+  EXPECT_TRUE(comes([&] { return trouble().empty() && node->snapshot_of(next) == nullptr; }));
 }
 
 TEST_F(RaftTrouble, AppliesNothingToAStateMachineThatHasNotKeptASnapshot) {

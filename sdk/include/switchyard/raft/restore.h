@@ -17,8 +17,9 @@ typedef struct sy_raft_restore {
    * that is duplicated, holds from its beginning to its end. It stands for an index above `above`
    * and above all of the log. Ends as a propose of sy_raft_consensus, with an index behind it, once
    * a majority has it. SY_INVALID: the state machine here refuses it, or `above` is 2^62 or more;
-   * SY_AGAIN: there is none. Commands are refused meanwhile, with SY_RAFT_TRANSFERRING; those that
-   * are not committed then end with SY_RAFT_UNKNOWN. [any thread] */
+   * SY_AGAIN: there is none; SY_INTERNAL also when it holds, and the state machine here has failed.
+   * Commands are refused meanwhile, with SY_RAFT_TRANSFERRING; those that are not committed then
+   * end with SY_RAFT_UNKNOWN. [any thread] */
   sy_status (*restore)(
       void* provider,
       int32_t file,
