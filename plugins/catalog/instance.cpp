@@ -73,8 +73,7 @@ void Instance::health() {
     throw Failure{
         SY_INTERNAL,
         "the state is damaged: stop the server and move the catalog's data_dir away, then raft "
-        "makes "
-        "it anew: " +
+        "makes it anew: " +
             damage};
   }
 }
