@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -17,30 +16,6 @@ struct CrashRecord {
   std::string function; ///< the call of the host into a plugin that was under way; may be empty
 
   friend bool operator==(const CrashRecord&, const CrashRecord&) = default;
-};
-
-/// Who is in memory where, so that a crash can be told to be a plugin's. Any thread; more than 256
-/// at once are not remembered.
-class LoadedCode {
-public:
-  /// Instructions only: a pointer to a plugin's data on a stack says nothing. `offset` is how a
-  /// report calls `begin`. `plugin` is its name; of longer texts the beginning is kept.
-  LoadedCode(
-      const void* begin,
-      std::size_t size,
-      std::size_t offset,
-      std::string_view plugin,
-      std::uint32_t generation,
-      std::string_view sha256) noexcept;
-  ~LoadedCode();
-  LoadedCode(LoadedCode&& other) noexcept;
-  LoadedCode& operator=(LoadedCode&&) = delete;
-
-  /// It stays in memory for good.
-  void stay() noexcept { slot_ = nullptr; }
-
-private:
-  void* slot_;
 };
 
 /// From now on SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP and SIGSYS write a line to

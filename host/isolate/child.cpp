@@ -1,5 +1,6 @@
 #include <host/crash/boundary.hpp>
 #include <host/crash/crash_box.hpp>
+#include <host/crash/loaded_code.hpp>
 #include <host/crash/signal_stack.hpp>
 #include <host/isolate/channel.hpp>
 #include <host/isolate/child.hpp>

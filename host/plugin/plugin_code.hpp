@@ -2,7 +2,7 @@
 
 #include <switchyard/plugin.h>
 
-#include <host/crash/crash_box.hpp>
+#include <host/crash/loaded_code.hpp>
 #include <host/plugin/control_call.hpp>
 #include <host/plugin/isolated_code.hpp>
 #include <host/plugin/library.hpp>

@@ -1,6 +1,7 @@
 // Processes that crash, and what they leave.
 #include <host/crash/boundary.hpp>
 #include <host/crash/crash_box.hpp>
+#include <host/crash/loaded_code.hpp>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
