@@ -1,4 +1,5 @@
 #include <host/crash/boundary.hpp>
+#include <host/crash/sample.hpp>
 #include <host/plugin/control_call.hpp>
 #include <host/serve/loop_watch.hpp>
 
@@ -8,6 +9,7 @@
 #include <algorithm>
 #include <atomic>
 #include <future>
+#include <unistd.h>
 #include <utility>
 
 namespace switchyard::host {
@@ -16,10 +18,17 @@ namespace net = boost::asio;
 using std::chrono::milliseconds;
 
 std::string to_string(const StuckLoop& stuck) {
-  const auto text =
-      "loop " + std::to_string(stuck.loop) + " did nothing for " + duration_text(stuck.time);
-  if (stuck.plugin.empty()) return text + ", and is in no call of a plugin";
-  return text + ": a call of plugin " + stuck.plugin + " does not return (" + stuck.function + ')';
+  auto text = fmt::format("loop {} did nothing for {}", stuck.loop, duration_text(stuck.time));
+  if (!stuck.plugin.empty())
+    text += ": a call of plugin " + stuck.plugin + " does not return (" + stuck.function + ')';
+  if (const auto& place = stuck.place) {
+    text += fmt::format(
+        ", and is in plugin {} generation {} at offset {:#x}",
+        place->plugin.data(),
+        place->generation,
+        place->offset);
+  }
+  return stuck.suspect().empty() ? text + ", and is in no call of a plugin" : text;
 }
 
 /// The loop writes what is atomic, and the rest is the watch's.
@@ -28,9 +37,10 @@ struct LoopWatch::Watched {
 
   const net::io_context::executor_type loop;
   std::atomic<const Boundary*> boundary{nullptr}; ///< of its thread, from its first turn on
+  std::atomic<pid_t> thread{0};                   ///< known with that
   std::atomic<bool> asked{false};                 ///< and has not had the turn
   milliseconds waited{0};                         ///< for that
-  bool found = false;                             ///< stuck, and logged
+  std::optional<StuckLoop> found;                 ///< and logged
 };
 
 LoopWatch::LoopWatch(std::shared_ptr<spdlog::logger> log) : log_{std::move(log)} {}
@@ -43,6 +53,7 @@ void LoopWatch::ask(const std::shared_ptr<Watched>& watched) {
   watched->waited = {};
   watched->asked = true;
   net::post(watched->loop, [watched] {
+    watched->thread = ::gettid();
     watched->boundary = &current_boundary;
     watched->asked = false;
   });
@@ -55,25 +66,26 @@ void LoopWatch::look(milliseconds limit, std::chrono::steady_clock::time_point n
   for (std::uint32_t index = 0; index < loops_.size(); ++index) {
     auto& watched = *loops_[index];
     if (!watched.asked) {
-      if (std::exchange(watched.found, false))
+      if (std::exchange(watched.found, std::nullopt))
         log_->warn("loop {} goes on after {}", index, duration_text(watched.waited));
       ask(loops_[index]);
       continue;
     }
     const auto counts = watched.waited == milliseconds{0} ? kInterval : watched.waited + gap;
     watched.waited += gap;
-    if (counts < limit || std::exchange(watched.found, true)) continue;
+    if (watched.found) watched.found->time = watched.waited;
+    if (counts < limit || watched.found) continue;
+    watched.found = describe(index, watched.waited);
     log_->error(
         "{}; its connections wait, new ones too: unless it goes on, restart the server",
-        to_string(describe(index, watched.waited)));
+        to_string(*watched.found));
   }
 }
 
 std::vector<StuckLoop> LoopWatch::stuck() const {
   std::vector<StuckLoop> all;
-  for (std::uint32_t index = 0; index < loops_.size(); ++index) {
-    const auto& watched = *loops_[index];
-    if (watched.found && watched.asked) all.push_back(describe(index, watched.waited));
+  for (const auto& watched : loops_) {
+    if (watched->found && watched->asked) all.push_back(*watched->found);
   }
   return all;
 }
@@ -81,18 +93,32 @@ std::vector<StuckLoop> LoopWatch::stuck() const {
 StuckLoop LoopWatch::describe(std::uint32_t loop, milliseconds time) const {
   const auto* boundary = loops_[loop]->boundary.load();
   if (boundary == nullptr) return {loop, time, {}, {}};
-  return {loop, time, boundary->plugin.load(), boundary->function.load()};
+  return {
+      loop, time, boundary->plugin.load(), boundary->function.load(), sample(loops_[loop]->thread)};
 }
 
-std::optional<StuckLoop> LoopWatch::blocked_by(const char* plugin, milliseconds limit) const {
+std::optional<StuckLoop>
+LoopWatch::blocked_by(const char* plugin, std::uint32_t generation, milliseconds limit) const {
+  const auto is_there = [&](const StuckLoop& stuck) {
+    if (loops_[stuck.loop]->boundary.load()->plugin == plugin) return true;
+    return stuck.place && stuck.suspect() == plugin && stuck.place->generation == generation;
+  };
+  std::vector<std::pair<std::uint32_t, std::future<void>>> turns;
   for (std::uint32_t index = 0; index < loops_.size(); ++index) {
-    const auto* boundary = loops_[index]->boundary.load();
-    if (boundary == nullptr || boundary->plugin != plugin) continue;
+    const auto& watched = *loops_[index];
+    if (watched.boundary == nullptr) continue;
+    if (watched.found && watched.asked) {
+      if (is_there(*watched.found)) return watched.found;
+      continue;
+    }
     const auto turn = std::make_shared<std::promise<void>>();
-    const auto had = turn->get_future();
-    net::post(loops_[index]->loop, [turn] { turn->set_value(); });
-    if (had.wait_for(limit) == std::future_status::timeout && boundary->plugin == plugin)
-      return describe(index, limit);
+    turns.emplace_back(index, turn->get_future());
+    net::post(watched.loop, [turn] { turn->set_value(); });
+  }
+  const auto deadline = std::chrono::steady_clock::now() + limit;
+  for (const auto& [index, turn] : turns) {
+    if (turn.wait_until(deadline) != std::future_status::timeout) continue;
+    if (auto stuck = describe(index, limit); is_there(stuck)) return stuck;
   }
   return std::nullopt;
 }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <host/crash/loaded_code.hpp>
+
 #include <boost/asio/io_context.hpp>
 #include <spdlog/fwd.h>
 
@@ -18,9 +20,14 @@ struct StuckLoop {
   std::chrono::milliseconds time{}; ///< at least
   std::string plugin;               ///< that the host has called there; empty: none
   std::string function;             ///< of that call, as Boundary has it
+  std::optional<CodePlace> place{}; ///< to which it had got, in that plugin or through it
+
+  /// The plugin to look at first; empty: none.
+  [[nodiscard]] std::string suspect() const { return place ? place->plugin.data() : plugin; }
 };
 
-/// "loop 1 did nothing for 10 s: a call of plugin x does not return (serve())"
+/// "loop 1 did nothing for 10 s: a call of plugin x does not return (serve()), and is in
+/// plugin y generation 2 at offset 0x11f4"
 [[nodiscard]] std::string to_string(const StuckLoop& stuck);
 
 /// Finds out which loops are stuck, by asking each for a turn. The first look after that
@@ -43,13 +50,14 @@ public:
   /// Those that look() has found, and that have had no turn since.
   [[nodiscard]] std::vector<StuckLoop> stuck() const;
 
-  /// Where `loop` is, for who has waited `time` for it in vain.
+  /// Where `loop` is, for who has waited `time` for it in vain. It is interrupted: see sample().
   [[nodiscard]] StuckLoop describe(std::uint32_t loop, std::chrono::milliseconds time) const;
 
-  /// A loop that is in a call of `plugin`, and still is when it has been waited for in vain for
-  /// `limit`. The address tells its generation from others: that of InstanceServices::plugin.
+  /// A loop that has been waited for in vain for `limit`, and is in a call of `plugin` by the host
+  /// or in its code. The address tells its `generation` from others: that of
+  /// InstanceServices::plugin.
   [[nodiscard]] std::optional<StuckLoop>
-  blocked_by(const char* plugin, std::chrono::milliseconds limit) const;
+  blocked_by(const char* plugin, std::uint32_t generation, std::chrono::milliseconds limit) const;
 
   /// Asks all for a turn, and waits for the first that has one, until `deadline`.
   [[nodiscard]] std::optional<std::uint32_t>

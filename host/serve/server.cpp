@@ -307,8 +307,8 @@ std::optional<std::string> Server::give_trial(
 }
 
 std::optional<std::string> Server::blocked_by(const Instance& plugin) const {
-  const auto stuck =
-      watch_.blocked_by(plugin.services().plugin.c_str(), config_.limits.control_timeout);
+  const auto stuck = watch_.blocked_by(
+      plugin.services().plugin.c_str(), plugin.generation(), config_.limits.control_timeout);
   if (!stuck) return std::nullopt;
   return to_string(*stuck);
 }

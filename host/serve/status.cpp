@@ -105,7 +105,7 @@ json::object Server::status() const {
   json::array stuck;
   for (const auto& loop : watch_.stuck()) {
     stuck.emplace_back(
-        json::object{{"loop", loop.loop}, {"plugin", loop.plugin}, {"why", to_string(loop)}});
+        json::object{{"loop", loop.loop}, {"plugin", loop.suspect()}, {"why", to_string(loop)}});
   }
 
   json::array warnings;

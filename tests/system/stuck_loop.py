@@ -14,7 +14,7 @@ from process import START, Process
 from server import BINARY, SANITIZED, Server, command, configuration
 from swap import SWAPPED, Swap, setUpModule, tearDownModule, version  # noqa: F401
 
-STUCK = r"loop 0 did nothing for \d+ m?s: a call of plugin swapped does not return \(the end of a read\)"
+STUCK = r"loop 0 did nothing for \d+ m?s: a call of plugin swapped does not return \(the end of a read\), and is in plugin swapped generation 1 at offset 0x"
 
 
 class StuckLoader(Swap):
@@ -137,6 +137,21 @@ class InTheWindow(Swap):
                 wire.send(self.enterContext(wire.dial(server.address)), bytes([SWAPPED]))
                 server.wait_for_line(rf"swap {result} generation=2 .*was not well .*a call of plugin swapped does not return \(serve\(\)\)")
                 self.assertEqual(self.plugin(server, "swapped")["generation"], 1)
+
+    def test_so_is_one_whose_endpoint_does(self):
+        plugins = {name: {"library": version(name)} for name in ("netrpc", "answerer")}
+        server = Server(plugins=plugins, swap={"window": "1m", "health_interval": "50ms"}, limits={"control_timeout": "4s" if SANITIZED else "2s"})
+        self.addCleanup(server.scratch.cleanup)
+        self.addCleanup(server.kill)
+        command("plugin", "swap", "answerer", version("answerer_hangs"), "--socket", server.socket)
+        wire.send(self.enterContext(wire.dial(server.address)), bytes([wire.RPC]) + wire.request(1, "Answer.Now"))
+        there = r"a call of plugin netrpc does not return .*, and is in plugin answerer generation 2 at offset (0x[0-9a-f]+)"
+        offset = server.wait_for_line("swap rolled back generation=2 .*" + there)[1]
+        source = subprocess.check_output(["addr2line", "-f", "-e", version("answerer_hangs"), offset], text=True, timeout=START)
+        self.assertEqual(source.split()[0], "answer_now")
+        self.assertEqual(self.plugin(server, "answerer")["generation"], 1)
+        server.wait_for_line(there + ".* restart the server")
+        self.assertEqual([one["plugin"] for one in server.status()["stuck_loops"]], ["answerer"])
 
 
 class Unwell(Swap):

@@ -2,6 +2,7 @@
 #include <host/crash/boundary.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/crash/loaded_code.hpp>
+#include <host/crash/sample.hpp>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,11 +10,13 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include <atomic>
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <functional>
+#include <thread>
 #include <unistd.h>
 
 namespace switchyard::host {
@@ -215,6 +218,53 @@ TEST(CrashRecordText, IsWholeOrNothing) {
         "generation=1 plugin=a sha256=b signal=11 function=\n",
         "plugin=a generation=1 sha256=b signal=11 function=\nmore"})
     EXPECT_EQ(parse_crash_record(text), std::nullopt) << text;
+}
+
+/// A thread that is busy in something that the code of a plugin has called.
+class Sample : public testing::Test {
+protected:
+  pid_t start(bool takes_signals) {
+    busy_ = 0;
+    thread_ = std::jthread{[this, takes_signals] {
+      sigset_t all;
+      sigfillset(&all);
+      if (!takes_signals) ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
+      code_.call([] {
+        for (busy_ = ::gettid(); busy_ != 0;)
+          std::this_thread::yield();
+      });
+    }};
+    while (busy_ == 0)
+      std::this_thread::yield();
+    return busy_;
+  }
+
+  void stop() {
+    busy_ = 0;
+    thread_ = {};
+  }
+
+  ~Sample() override { stop(); }
+
+private:
+  static inline std::atomic<pid_t> busy_;
+  const Code code_;
+  const LoadedCode loaded_{code_.begin, Code::kSize, 0x1000, "netrpc", 3, "abcd"};
+  std::jthread thread_;
+};
+
+TEST_F(Sample, FindsThePluginOfAnotherThread) {
+  const auto place = sample(start(true));
+  ASSERT_TRUE(place);
+  EXPECT_STREQ(place->plugin.data(), "netrpc");
+  EXPECT_EQ(place->generation, 3U);
+  EXPECT_THAT(place->offset, testing::AllOf(testing::Ge(0x1040U), testing::Lt(0x1050U)));
+}
+
+TEST_F(Sample, GivesUpOnAThreadThatTakesNoSignal) {
+  EXPECT_FALSE(sample(start(false)));
+  stop();
+  EXPECT_TRUE(sample(start(true)));
 }
 
 } // namespace

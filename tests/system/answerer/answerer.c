@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <switchyard_manifest.h>
+#include <unistd.h>
 
 /* A call that waits. */
 struct waiting {
@@ -27,6 +28,10 @@ static void reply(sy_netrpc_call* call) {
 
 static void answer_now(void* context, sy_netrpc_call* call, sy_bytes body) {
   (void)context, (void)body;
+#if defined(HANGS)
+  for (;;)
+    pause();
+#endif
   reply(call);
 }
 
