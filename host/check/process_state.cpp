@@ -29,6 +29,15 @@ std::string kind(std::string descriptor) {
 
 } // namespace
 
+std::vector<ProcessThread> threads_of(pid_t process) {
+  std::vector<ProcessThread> threads;
+  const fs::path tasks = "/proc/" + std::to_string(process) + "/task";
+  std::error_code gone;
+  for (fs::directory_iterator at{tasks, gone}, end; !gone && at != end; at.increment(gone))
+    threads.push_back({first_line(at->path() / "comm"), at->path()});
+  return threads;
+}
+
 ProcessState observe(pid_t process) {
   ProcessState state;
   const fs::path root = "/proc/" + std::to_string(process);
@@ -38,8 +47,8 @@ ProcessState observe(pid_t process) {
     const auto leads_to = fs::read_symlink(at->path(), closed);
     if (!closed) state.descriptors.push_back(kind(leads_to.string()));
   }
-  for (fs::directory_iterator at{root / "task", gone}, end; !gone && at != end; at.increment(gone))
-    state.threads.push_back(first_line(at->path() / "comm"));
+  for (const auto& thread : threads_of(process))
+    state.threads.push_back(thread.name);
 
   std::uint64_t pages = 0;
   std::ifstream{root / "statm"} >> pages >> pages; // the second number

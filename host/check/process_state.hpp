@@ -3,6 +3,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,14 @@ struct ProcessState {
   std::vector<std::string> threads;     ///< their names, sorted
   std::uint64_t resident = 0;           ///< bytes
 };
+
+struct ProcessThread {
+  std::string name;
+  std::filesystem::path directory; ///< in /proc
+};
+
+/// The oldest first; none when the process has gone.
+[[nodiscard]] std::vector<ProcessThread> threads_of(pid_t process);
 
 /// Nothing in it when the process has gone.
 [[nodiscard]] ProcessState observe(pid_t process);

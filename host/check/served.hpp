@@ -62,7 +62,10 @@ public:
   /// Of its protocols, in their order.
   [[nodiscard]] const std::vector<std::uint16_t>& ports() const noexcept { return ports_; }
 
-  /// Of the server, and of the plugin's process if it has one.
+  /// The server's, and the plugin's if it has one.
+  [[nodiscard]] std::vector<pid_t> processes() const;
+
+  /// Of these together.
   [[nodiscard]] ProcessState state() const;
 
   /// The same, once it holds no more than `before` or 5 s have passed: some of what the host does
@@ -122,7 +125,6 @@ public:
 private:
   Served() = default;
 
-  [[nodiscard]] std::vector<pid_t> processes() const;
   [[nodiscard]] std::string log() const;
   [[nodiscard]] std::string verdict(int wait_status) const;
   [[nodiscard]] std::string wait_until_ready();

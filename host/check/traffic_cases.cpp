@@ -1,6 +1,7 @@
 #include <host/check/cases.hpp>
 #include <host/check/peer.hpp>
 #include <host/check/served.hpp>
+#include <host/check/sleep_watch.hpp>
 #include <host/check/verdicts.hpp>
 
 #include <algorithm>
@@ -50,10 +51,18 @@ void under(
   const auto alive = [&] { return !judge_alive(*served, when, result); };
   std::uint64_t made = 0;
   const auto come_and_leave = [&](std::size_t count) {
+    SleepWatch watch{served->processes()};
     // On a busy machine all may have come and gone before the server has seen one.
     if (behave(*served, count, how)) served->wait_for_accepted(made += count, kSettle);
     if (!alive()) return false;
     const auto left = served->connections_left(kSettle);
+    if (const auto what = watch.end()) {
+      result.find(
+          when + ", a loop waited most of the time for " + std::string{*what} +
+          ", and all its connections with it: never block in a function that a loop calls; use a "
+          "timer, a dial, or a thread of switchyard.host.threads/1");
+      return false;
+    }
     if (left == 0) return true;
     result.find(
         std::to_string(left) + " of " + std::to_string(count) +

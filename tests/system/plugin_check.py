@@ -32,6 +32,7 @@ FAULTS = {
     "never_drains": ("life", r"it did not drain within 10 s and was cut although no peer was left: .* call done\(\) of drain\(\)"),
     "keeps_connections": ("connections", r"^\d+ of 400 connections stayed open 10 s after their peers had gone: close one whose peer"),
     "crashes_on_a_byte": ("nonsense", r"^while malformed connections came \(--seed 1\), the process ended: it was ended by SIGSEGV" + SITE),
+    "blocks_in_serve": ("connections", r"^while connections came and went, a loop waited most of the time for a socket, .*: never block"),
     "fails_to_drain": ("life", r"^after a life without a connection, drain\(\) failed.*return SY_OK"),
     "logs_why_it_closes": ("swaps", r"^in swap 1, the new generation was refused: .*; the log says: plugin.trial: no table$"),
     "stays_closed": ("swaps", r"^after a swap that had failed, the old generation did not serve again: take_over\(\)"),

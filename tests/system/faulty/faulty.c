@@ -9,6 +9,7 @@
 
 #include <assert.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
@@ -154,7 +155,9 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   static void* volatile left; /* or the compiler leaves it out */
   left = malloc(2048);
   memset(left, 1, 2048);
-#elif defined(REUSES_MEMORY) /* no fault: ever more is resident, and nothing is left */
+#elif defined(BLOCKS_IN_SERVE) /* as for the answer of a database */
+  (void)poll(NULL, 0, 10);
+#elif defined(REUSES_MEMORY)   /* no fault: ever more is resident, and nothing is left */
   static size_t used;
   volatile char* const buffer = malloc(3 << 20);
   buffer[__atomic_fetch_add(&used, 1024, __ATOMIC_RELAXED) % (3 << 20)] = 1;
