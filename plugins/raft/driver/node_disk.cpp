@@ -4,6 +4,8 @@
 #include <plugins/raft/log/posix_disk.hpp>
 #include <plugins/raft/snapshot/snapshot_store.hpp>
 
+#include <algorithm>
+#include <filesystem>
 #include <random>
 
 namespace switchyard::raft {
@@ -30,12 +32,22 @@ void Node::check_directory() {
   std::unique_lock lock{mutex_};
   if (!lock_) return;
   const auto held = lock_->identity();
+  const auto segments = log_ ? log_->files() : std::vector<std::string>{};
   lock.unlock();
   if (const auto why = DirectoryLock::is_not_of(settings_.data_dir, held)) {
     throw Failure{
         SY_INTERNAL,
         "the data directory " + settings_.data_dir + " is not as it was at the start (" + *why +
             "), and the next one would not find this log: put it back, or save a backup now"};
+  }
+  for (const auto& name : segments) {
+    const auto path = settings_.data_dir + '/' + name;
+    if (std::error_code unknown; std::filesystem::exists(path, unknown) || unknown) continue;
+    const std::lock_guard again{mutex_};
+    if (!log_ || std::ranges::count(log_->files(), name) == 0) continue; // compacted meanwhile
+    throw Failure{
+        SY_INTERNAL,
+        path + " has been removed, and the next start needs it: put it back, or save a backup now"};
   }
 }
 
@@ -67,6 +79,13 @@ void Node::open_core(std::uint64_t commit_index) {
   auto salted = settings_.log;
   salted.salt = seed();
   auto log = Log::open(*disk_, salted, content, where);
+  if (!log && log.error() == LogError::EndLost) {
+    throw Failure{
+        SY_INVALID,
+        "the log's last segment has been removed or emptied: put it back, or `cluster remove` this "
+        "server, empty it and add it again; to go on alone without it, remove " +
+            directory + "/" + where};
+  }
   if (!log) refuse("cannot read the log", directory + "/" + where, log.error());
   log_ = std::move(*log);
   if (!content.torn.empty()) {

@@ -13,6 +13,7 @@ public:
     switch (static_cast<LogError>(value)) {
     case LogError::Damaged: return "the log is damaged";
     case LogError::SegmentMissing: return "a segment of the log is missing";
+    case LogError::EndLost: return "the segment that was begun last has been removed or emptied";
     case LogError::EntriesMissing: return "the log does not reach back to the snapshot";
     case LogError::BallotDamaged: return "the record of term and vote is damaged";
     case LogError::BallotOutdated: return "the record of term and vote is older than the log";

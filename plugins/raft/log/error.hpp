@@ -8,6 +8,7 @@ namespace switchyard::raft {
 enum class LogError {
   Damaged = 1,    ///< what was durable cannot be read any more
   SegmentMissing, ///< a file between others is gone
+  EndLost,        ///< the last file is gone, or empty
   EntriesMissing, ///< the log does not reach back to the snapshot
   BallotDamaged,  ///< neither of the two records of term and vote can be read
   BallotOutdated, ///< the log has entries of a term that the node has never been in

@@ -91,6 +91,7 @@ LogBatch Log::take_batch() {
 void Log::written(const LogBatch& batch) {
   for (const auto& chunk : batch.chunks_) {
     BOOST_ASSERT(written_chunks_ < recent_.size() && recent_[written_chunks_] == chunk);
+    last_written_ = chunk->segment->number;
     ++written_chunks_;
     written_bytes_ += chunk->bytes.size();
   }
@@ -99,6 +100,14 @@ void Log::written(const LogBatch& batch) {
     recent_.pop_front();
     --written_chunks_;
   }
+}
+
+std::vector<std::string> Log::files() const {
+  std::vector<std::string> names;
+  for (const auto& [number, segment] : segments_) {
+    if (number <= last_written_) names.push_back(segment_name(number));
+  }
+  return names;
 }
 
 /// The record, if a chunk in memory holds it.

@@ -93,8 +93,9 @@ struct LogContent {
 /// One thread at a time, but for LogBatch::write().
 class Log final : public EntrySizes {
 public:
-  /// Reads what `disk` has. A torn tail is cut; any other damage refuses with LogError::Damaged or
-  /// SegmentMissing, and `where` then names file and offset. `disk` outlives the log.
+  /// Reads what `disk` has. A torn tail is cut; any other damage refuses with LogError::Damaged,
+  /// SegmentMissing or EndLost, and `where` then names file and offset, of the last the mark that
+  /// tells it (begun_mark.hpp). `disk` outlives the log.
   [[nodiscard]] static boost::system::result<std::unique_ptr<Log>>
   open(Disk& disk, const LogSettings& settings, LogContent& content, std::string& where);
 
@@ -122,6 +123,9 @@ public:
 
   /// The batch was written: its bytes are read from the disk from now on.
   void written(const LogBatch& batch);
+
+  /// The names of the segments that have been written to and are still needed.
+  [[nodiscard]] std::vector<std::string> files() const;
 
   /// Reads one entry. Fails with LogError::NoSuchEntry, Damaged or the disk's error.
   [[nodiscard]] boost::system::result<StoredEntry> read(std::uint64_t index) const;
@@ -155,6 +159,7 @@ private:
   std::uint32_t end_ = 0;           ///< of the active one
   std::uint32_t synced_ = 0;        ///< where the batch that is being collected began in it
   std::uint32_t last_number_ = 0;
+  std::uint32_t last_written_ = 0; ///< number of a segment
 
   std::uint64_t first_index_ = 1;
   std::deque<Location> locations_; ///< of the entries

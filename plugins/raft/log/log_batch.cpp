@@ -1,3 +1,4 @@
+#include <plugins/raft/log/begun_mark.hpp>
 #include <plugins/raft/log/error.hpp>
 #include <plugins/raft/log/log.hpp>
 #include <plugins/raft/log/segment.hpp>
@@ -16,6 +17,7 @@ result<void> begin(Disk& disk, Segment& segment, const LogSettings& settings) {
   if (done) done = (*file)->write(0, header);
   if (done) done = (*file)->sync();
   if (done) done = disk.sync();
+  if (done) done = mark_as_begun(disk, segment.number);
   segment.file = std::move(*file);
   return done;
 }

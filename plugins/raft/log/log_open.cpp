@@ -1,3 +1,4 @@
+#include <plugins/raft/log/begun_mark.hpp>
 #include <plugins/raft/log/error.hpp>
 #include <plugins/raft/log/log.hpp>
 #include <plugins/raft/log/segment.hpp>
@@ -9,11 +10,10 @@ namespace {
 
 using boost::system::result;
 
-result<std::vector<std::uint32_t>> segment_numbers(Disk& disk, std::string& where) {
-  const auto names = disk.list();
-  if (!names) return names.error();
+result<std::vector<std::uint32_t>>
+segment_numbers(const std::vector<std::string>& names, std::string& where) {
   std::vector<std::uint32_t> numbers;
-  for (const auto& name : *names) {
+  for (const auto& name : names) {
     if (const auto number = segment_number(name)) numbers.push_back(*number);
   }
   std::ranges::sort(numbers);
@@ -29,8 +29,16 @@ result<std::vector<std::uint32_t>> segment_numbers(Disk& disk, std::string& wher
 
 result<std::unique_ptr<Log>>
 Log::open(Disk& disk, const LogSettings& settings, LogContent& content, std::string& where) {
-  const auto numbers = segment_numbers(disk, where);
+  const auto names = disk.list();
+  if (!names) return names.error();
+  const auto numbers = segment_numbers(*names, where);
   if (!numbers) return numbers.error();
+  const auto begun = marked_as_begun(*names);
+  const auto end_is_lost = [&] {
+    where = begun_mark_name(begun);
+    return LogError::EndLost;
+  };
+  if (begun > (numbers->empty() ? 0 : numbers->back())) return end_is_lost();
 
   std::unique_ptr<Log> log{new Log{settings}};
   for (const auto number : *numbers) {
@@ -47,6 +55,7 @@ Log::open(Disk& disk, const LogSettings& settings, LogContent& content, std::str
       return found.error();
     }
     if (!found->begun) {
+      if (number == begun) return end_is_lost();
       content.torn = segment_name(number) + " at 0";
       if (const auto removed = disk.remove(segment_name(number)); !removed) return removed.error();
       continue;
@@ -69,6 +78,10 @@ Log::open(Disk& disk, const LogSettings& settings, LogContent& content, std::str
     log->end_ = found->end;
   }
   if (const auto synced = disk.sync(); !synced) return synced.error();
+  if (log->last_number_ > begun) {
+    if (const auto marked = mark_as_begun(disk, log->last_number_); !marked) return marked.error();
+  }
+  log->last_written_ = log->last_number_;
   return log;
 }
 

@@ -1,6 +1,7 @@
 #include "simulation/simulated_disk.hpp"
 
 #include <plugins/raft/log/ballot_file.hpp>
+#include <plugins/raft/log/begun_mark.hpp>
 #include <plugins/raft/log/checksum.hpp>
 #include <plugins/raft/log/error.hpp>
 #include <plugins/raft/log/log.hpp>
@@ -142,7 +143,8 @@ TEST(RaftLog, GivesBackSpace) {
   again->reset(200);
   again->append(entry(200, 3, "far"));
   ASSERT_TRUE(flush(*again, disk));
-  EXPECT_EQ(disk.list()->size(), 1U);
+  EXPECT_THAT(
+      *disk.list(), testing::ElementsAre(again->files().at(0), testing::StartsWith("begun-")));
   Opened third{disk};
   ASSERT_TRUE(third.log) << third.where;
   EXPECT_EQ(dump(*third), "200/3 far\n");
@@ -171,7 +173,8 @@ TEST(RaftLog, RefusesDamageInTheMiddleAndNamesIt) {
       {"a record of the last segment", 3, 64 + 2, "0000000000000003.log at 64"},
   };
 
-  ASSERT_EQ(disk.list()->size(), 3U);
+  ASSERT_EQ(
+      Opened { disk } -> files().size(), 3U);
   for (const auto& c : cases) {
     SCOPED_TRACE(c.name);
     disk.damage(segment_name(c.segment), c.offset);
@@ -187,6 +190,57 @@ TEST(RaftLog, RefusesDamageInTheMiddleAndNamesIt) {
   Opened log{disk};
   EXPECT_EQ(log.log.error(), LogError::SegmentMissing);
   EXPECT_EQ(log.where, segment_name(2));
+}
+
+TEST(RaftLog, RefusesToBeShorterThanItWasUntilItsMarkIsRemoved) {
+  const struct {
+    std::string_view name;
+    std::vector<std::uint32_t> removed;
+    std::uint32_t emptied;
+  } cases[] = {
+      {"the last segment is removed", {3}, 0},
+      {"all are", {1, 2, 3}, 0},
+      {"the last is emptied", {}, 3},
+  };
+
+  for (const auto& c : cases) {
+    SCOPED_TRACE(c.name);
+    SimulatedDisk disk;
+    Opened log{disk};
+    for (std::uint64_t i = 1; i <= 60; ++i)
+      log->append(entry(i, 1, "content"));
+    ASSERT_TRUE(flush(*log, disk));
+    for (const auto number : c.removed)
+      ASSERT_TRUE(disk.remove(segment_name(number)));
+    if (c.emptied != 0) {
+      ASSERT_TRUE((*disk.open(segment_name(c.emptied)))->resize(0));
+    }
+    const auto left = *disk.list();
+
+    Opened again{disk};
+    ASSERT_FALSE(again.log);
+    EXPECT_EQ(again.log.error(), LogError::EndLost);
+    EXPECT_EQ(*disk.list(), left);
+    ASSERT_TRUE(disk.remove(again.where));
+    EXPECT_TRUE(Opened{disk}.log);
+  }
+}
+
+TEST(RaftLog, IsMarkedWhenItIsOpenedAfterAVersionWithoutMarks) {
+  SimulatedDisk disk;
+  for (const auto number : {1U, 2U})
+    ASSERT_TRUE((*disk.open(segment_name(number)))->write(0, segment_header(number, 7)));
+  for (const auto* name : {"begun-0000000000000001", "begun-", "begun-by-somebody-else"})
+    ASSERT_TRUE(disk.open(name));
+  ASSERT_TRUE(Opened{disk}.log);
+  EXPECT_THAT(
+      *disk.list(),
+      testing::UnorderedElementsAre(
+          segment_name(1),
+          segment_name(2),
+          begun_mark_name(2),
+          "begun-",
+          "begun-by-somebody-else"));
 }
 
 TEST(RaftLog, TakesNoRecordInACommandForTheProofOfDamage) {

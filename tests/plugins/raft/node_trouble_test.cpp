@@ -1,6 +1,7 @@
 // What a server does when its disk, its state machine or the others let it down.
 #include "node_fixture.hpp"
 
+#include <plugins/raft/log/begun_mark.hpp>
 #include <plugins/raft/log/posix_disk.hpp>
 #include <plugins/raft/log/segment.hpp>
 #include <plugins/raft/snapshot/snapshot_store.hpp>
@@ -165,6 +166,7 @@ TEST_F(RaftTrouble, SaltsEachLogAnew) {
     headers.insert(header);
     std::filesystem::remove(file);
     std::filesystem::remove(file.parent_path() / "ballot");
+    std::filesystem::remove(file.parent_path() / begun_mark_name(1));
   }
   EXPECT_EQ(headers.size(), 2U);
 }
@@ -205,11 +207,29 @@ TEST_F(RaftTrouble, DoesNotStartWithoutItsBallotBesideASnapshotEither) {
   is_refused();
 }
 
-TEST_F(RaftTrouble, SaysThatTheLogBesideItsSnapshotHasGone) {
+TEST_F(RaftTrouble, IsNotWellWhileASegmentIsAway) {
+  lead_with_one();
+  const auto segment = std::filesystem::path{directory} / segment_name(1);
+  const auto away = std::filesystem::path{directory} / "away";
+  std::filesystem::rename(segment, away);
+  EXPECT_THAT(
+      [&] { node->health(); },
+      testing::ThrowsMessage<Failure>(testing::HasSubstr(segment_name(1) + " has been removed")));
+  std::filesystem::rename(away, segment);
+  EXPECT_NO_THROW(node->health());
+}
+
+TEST_F(RaftTrouble, BeginsWithoutItsLogOnlyWhenToldToAndSaysThatItHasGone) {
   lead_with_one();
   ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
   restart();
   std::filesystem::resize_file(std::filesystem::path{directory} / segment_name(1), 0);
+  const auto mark = std::filesystem::path{directory} / begun_mark_name(1);
+  EXPECT_THAT(
+      [&] { node->begin({}); },
+      testing::ThrowsMessage<Failure>(testing::EndsWith("remove " + mark.string())));
+  restart();
+  std::filesystem::remove(mark);
   node->begin({});
   EXPECT_THAT(host.lines(), testing::Contains(testing::HasSubstr(segment_name(1) + " at 0")));
   EXPECT_THAT(host.lines(), testing::Contains(testing::HasSubstr("the log has gone")));
