@@ -1,7 +1,9 @@
 // The data directory, and writing to it.
 #include <plugins/raft/driver/node.hpp>
+#include <plugins/raft/log/begun_mark.hpp>
 #include <plugins/raft/log/error.hpp>
 #include <plugins/raft/log/posix_disk.hpp>
+#include <plugins/raft/log/segment.hpp>
 #include <plugins/raft/snapshot/snapshot_store.hpp>
 
 #include <algorithm>
@@ -18,6 +20,20 @@ refuse(const std::string& what, const std::string& where, boost::system::error_c
       SY_INVALID, what + " " + where + ": " + (damaged ? "it is damaged" : error.message())};
 }
 
+/// Without a snapshot, a log is of use only from its first segment on.
+[[noreturn]] void
+refuse_lost_end(const std::string& directory, const std::string& mark, bool has_snapshot) {
+  std::error_code none;
+  const auto first = std::filesystem::file_size(directory + '/' + segment_name(1), none);
+  const bool some_is_left = has_snapshot || (mark != begun_mark_name(1) && !none && first != 0);
+  throw Failure{
+      SY_INVALID,
+      "the log's last segment has been removed or emptied: put it back, or `cluster remove` this "
+      "server, empty it and add it again; one that is alone " +
+          (some_is_left ? "goes on with what is left once you remove " + directory + '/' + mark
+                        : "has nothing left in " + directory + ": empty it and restore a backup")};
+}
+
 } // namespace
 
 void Node::open_directory() {
@@ -32,7 +48,7 @@ void Node::check_directory() {
   std::unique_lock lock{mutex_};
   if (!lock_) return;
   const auto held = lock_->identity();
-  const auto segments = log_ ? log_->files() : std::vector<std::string>{};
+  const auto segments = log_ ? log_->segments() : std::vector<std::shared_ptr<Segment>>{};
   lock.unlock();
   if (const auto why = DirectoryLock::is_not_of(settings_.data_dir, held)) {
     throw Failure{
@@ -40,14 +56,16 @@ void Node::check_directory() {
         "the data directory " + settings_.data_dir + " is not as it was at the start (" + *why +
             "), and the next one would not find this log: put it back, or save a backup now"};
   }
-  for (const auto& name : segments) {
-    const auto path = settings_.data_dir + '/' + name;
-    if (std::error_code unknown; std::filesystem::exists(path, unknown) || unknown) continue;
+  for (const auto& segment : segments) {
+    if (!segment->file->displaced()) continue;
     const std::lock_guard again{mutex_};
-    if (!log_ || std::ranges::count(log_->files(), name) == 0) continue; // compacted meanwhile
+    if (!log_ || std::ranges::count(log_->segments(), segment) == 0)
+      continue; // compacted meanwhile
     throw Failure{
         SY_INTERNAL,
-        path + " has been removed, and the next start needs it: put it back, or save a backup now"};
+        settings_.data_dir + '/' + segment_name(segment->number) +
+            " has been removed or replaced, and the next start would not find this log: move it "
+            "back (a copy is not written to), or save a backup now"};
   }
 }
 
@@ -79,13 +97,8 @@ void Node::open_core(std::uint64_t commit_index) {
   auto salted = settings_.log;
   salted.salt = seed();
   auto log = Log::open(*disk_, salted, content, where);
-  if (!log && log.error() == LogError::EndLost) {
-    throw Failure{
-        SY_INVALID,
-        "the log's last segment has been removed or emptied: put it back, or `cluster remove` this "
-        "server, empty it and add it again; to go on alone without it, remove " +
-            directory + "/" + where};
-  }
+  if (!log && log.error() == LogError::EndLost)
+    refuse_lost_end(directory, where, snapshot_ != nullptr);
   if (!log) refuse("cannot read the log", directory + "/" + where, log.error());
   log_ = std::move(*log);
   if (!content.torn.empty()) {

@@ -31,6 +31,9 @@ public:
   [[nodiscard]] virtual boost::system::result<void> resize(std::uint64_t size) = 0;
 
   [[nodiscard]] virtual boost::system::result<void> sync() = 0;
+
+  /// Whether somebody else has taken its name away, or given that to another file. Any thread.
+  [[nodiscard]] virtual bool displaced() const { return false; }
 };
 
 /// One directory: the only way of the log to the operating system. Names are without a path. What

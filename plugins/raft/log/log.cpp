@@ -102,12 +102,12 @@ void Log::written(const LogBatch& batch) {
   }
 }
 
-std::vector<std::string> Log::files() const {
-  std::vector<std::string> names;
+std::vector<std::shared_ptr<Segment>> Log::segments() const {
+  std::vector<std::shared_ptr<Segment>> all;
   for (const auto& [number, segment] : segments_) {
-    if (number <= last_written_) names.push_back(segment_name(number));
+    if (number <= last_written_) all.push_back(segment);
   }
-  return names;
+  return all;
 }
 
 /// The record, if a chunk in memory holds it.

@@ -124,8 +124,8 @@ public:
   /// The batch was written: its bytes are read from the disk from now on.
   void written(const LogBatch& batch);
 
-  /// The names of the segments that have been written to and are still needed.
-  [[nodiscard]] std::vector<std::string> files() const;
+  /// Those that have been written to and are still needed.
+  [[nodiscard]] std::vector<std::shared_ptr<Segment>> segments() const;
 
   /// Reads one entry. Fails with LogError::NoSuchEntry, Damaged or the disk's error.
   [[nodiscard]] boost::system::result<StoredEntry> read(std::uint64_t index) const;

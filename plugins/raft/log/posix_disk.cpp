@@ -33,7 +33,7 @@ private:
 
 class PosixFile final : public File {
 public:
-  explicit PosixFile(int fd) noexcept : fd_{fd} {}
+  PosixFile(int fd, std::string path) noexcept : fd_{fd}, path_{std::move(path)} {}
 
   result<std::uint64_t> size() override {
     struct stat status {};
@@ -89,13 +89,23 @@ public:
     return {};
   }
 
+  [[nodiscard]] bool displaced() const override {
+    using Status = struct stat;
+    Status own{};
+    Status named{};
+    if (::stat(path_.c_str(), &named) != 0) return errno == ENOENT;
+    return ::fstat(fd_.get(), &own) == 0 &&
+           (own.st_dev != named.st_dev || own.st_ino != named.st_ino);
+  }
+
 private:
   Descriptor fd_;
+  const std::string path_;
 };
 
 class Directory final : public Disk {
 public:
-  explicit Directory(int fd) noexcept : fd_{fd} {}
+  Directory(int fd, std::string path) noexcept : fd_{fd}, path_{std::move(path)} {}
 
   result<std::vector<std::string>> list() override {
     const int copy = ::openat(fd_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -117,7 +127,7 @@ public:
   result<std::unique_ptr<File>> open(const std::string& name) override {
     const int fd = ::openat(fd_.get(), name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) return last_error();
-    return std::make_unique<PosixFile>(fd);
+    return std::make_unique<PosixFile>(fd, path_ + '/' + name);
   }
 
   result<void> remove(const std::string& name) override {
@@ -132,6 +142,7 @@ public:
 
 private:
   Descriptor fd_;
+  const std::string path_;
 };
 
 } // namespace
@@ -139,7 +150,7 @@ private:
 result<std::unique_ptr<Disk>> open_directory(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return last_error();
-  return std::make_unique<Directory>(fd);
+  return std::make_unique<Directory>(fd, path);
 }
 
 } // namespace switchyard::raft

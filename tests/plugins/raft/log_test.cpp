@@ -144,7 +144,7 @@ TEST(RaftLog, GivesBackSpace) {
   again->append(entry(200, 3, "far"));
   ASSERT_TRUE(flush(*again, disk));
   EXPECT_THAT(
-      *disk.list(), testing::ElementsAre(again->files().at(0), testing::StartsWith("begun-")));
+      *disk.list(), testing::ElementsAre(testing::EndsWith(".log"), testing::StartsWith("begun-")));
   Opened third{disk};
   ASSERT_TRUE(third.log) << third.where;
   EXPECT_EQ(dump(*third), "200/3 far\n");
@@ -173,8 +173,7 @@ TEST(RaftLog, RefusesDamageInTheMiddleAndNamesIt) {
       {"a record of the last segment", 3, 64 + 2, "0000000000000003.log at 64"},
   };
 
-  ASSERT_EQ(
-      Opened { disk } -> files().size(), 3U);
+  ASSERT_THAT((*Opened{disk}).segments(), testing::SizeIs(3));
   for (const auto& c : cases) {
     SCOPED_TRACE(c.name);
     disk.damage(segment_name(c.segment), c.offset);

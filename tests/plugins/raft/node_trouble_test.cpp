@@ -212,11 +212,23 @@ TEST_F(RaftTrouble, IsNotWellWhileASegmentIsAway) {
   const auto segment = std::filesystem::path{directory} / segment_name(1);
   const auto away = std::filesystem::path{directory} / "away";
   std::filesystem::rename(segment, away);
-  EXPECT_THAT(
-      [&] { node->health(); },
-      testing::ThrowsMessage<Failure>(testing::HasSubstr(segment_name(1) + " has been removed")));
+  const auto health = [&] { node->health(); };
+  const auto says_so =
+      testing::ThrowsMessage<Failure>(testing::HasSubstr(segment_name(1) + " has been removed"));
+  EXPECT_THAT(health, says_so);
+  std::filesystem::copy_file(away, segment);
+  EXPECT_THAT(health, says_so);
   std::filesystem::rename(away, segment);
   EXPECT_NO_THROW(node->health());
+}
+
+TEST_F(RaftTrouble, PromisesNothingOfALogThatHasGoneWithoutASnapshot) {
+  lead_with_one();
+  restart();
+  std::filesystem::remove(std::filesystem::path{directory} / segment_name(1));
+  EXPECT_THAT(
+      [&] { node->begin({}); },
+      testing::ThrowsMessage<Failure>(testing::EndsWith("restore a backup")));
 }
 
 TEST_F(RaftTrouble, BeginsWithoutItsLogOnlyWhenToldToAndSaysThatItHasGone) {
