@@ -147,6 +147,18 @@ class Raft(ClusterTest):
             cluster.settle()
             self.assertGreater(max(connection.passed for connection in slow.road.connections), entries * size)
 
+    def test_a_request_that_takes_longer_than_io_timeout_arrives(self):
+        size, patience = 2 << 20, 1
+        with Cluster(self.directory, [Ours, Ours, Go], ours={"io_timeout": f"{patience}s"}, road=self.road) as cluster:
+            leader, _, slow = cluster.nodes
+            cluster.lead(leader)
+            cluster.settle()
+            slow.road.pace = size / (2 * patience)
+            leader.apply(f"set large {'x' * size}")
+            leader.server.wait_for_line(f"cannot be reached address={slow.road.address} why=it takes no entries in time")
+            cluster.settle()
+            leader.server.wait_for_line(f"reached again address={slow.road.address}")
+
     def watch(self, node, index, began):
         """Until it has applied that: once it knows a leader it does so all the time, for it hears of that one."""
         heard, requests, silence, known = None, 0, 0.0, False

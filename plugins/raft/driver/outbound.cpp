@@ -47,16 +47,23 @@ void Outbound::push(Outgoing request) {
   write();
 }
 
+/// A way that is too slow for a request would be so each time. Its first try is short all the same:
+/// a way that has been cut is back sooner by a new dial than by TCP's retransmissions.
 Time Outbound::next_deadline() const noexcept {
-  if (!requests_.empty()) return requests_.front().deadline;
-  return connection_ ? unused_at_ : Time::max();
+  if (requests_.empty()) return connection_ ? unused_at_ : Time::max();
+  const auto& oldest = requests_.front();
+  return oldest.deadline + all_.config.io_timeout * (slow_ ? oldest.size / kTimeoutScale : 0);
 }
 
 void Outbound::advance(Time now) {
   if (next_deadline() > now) return;
   if (requests_.empty()) return fail(SY_CLOSE_FINISHED);
-  fail(
-      SY_CLOSE_TIMED_OUT, "it takes no entries in time"); // heartbeats it may answer without a disk
+  constexpr std::string_view kWhy = "it takes no entries in time"; // heartbeats need no disk
+  if (lane_ == Lane::Log && requests_.front().sent) {
+    slow_ = true;
+    all_.reached.tell(address_, kWhy);
+  }
+  fail(SY_CLOSE_TIMED_OUT, kWhy);
 }
 
 void Outbound::fail(sy_close_reason reason, std::string_view why) {
@@ -127,6 +134,7 @@ void Outbound::fill_output() {
     }
     const auto& bytes = request.what.bytes;
     output_.insert(output_.end(), bytes.begin(), bytes.end());
+    request.size = bytes.size();
     request.what.bytes = {};
     request.sent = true;
     --unsent_;
@@ -289,6 +297,7 @@ void Outbound::take_answers() {
     if (broken || !*frame) break;
     auto& request = answered.emplace_back(std::move(requests_.front()));
     requests_.pop_front();
+    if (request.size >= kTimeoutScale && all_.node->now() < request.deadline) slow_ = false;
     if (lane_ == Lane::Log && !requests_.empty()) // the next one had to wait for this one
       requests_.front().deadline = all_.node->now() + all_.config.io_timeout;
     answers.push_back(

@@ -39,6 +39,7 @@ private:
   struct Request {
     Outgoing what;
     Time deadline;
+    std::size_t size = 0; ///< once it is sent
     bool sent = false;
     bool reading = false; ///< from the disk
   };
@@ -63,6 +64,7 @@ private:
   Connection connection_;
   bool dialling_ = false;
   bool answered_ = false; ///< on this connection
+  bool slow_ = false; ///< an answer did not come in time, and no large request has had one since
   bool writing_ = false;
   bool waiting_ = false;
   std::deque<Request> requests_; ///< without their answer
