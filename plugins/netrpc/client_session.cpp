@@ -16,6 +16,9 @@ namespace {
 constexpr std::size_t kIdleStreamsMax = 32;
 constexpr std::chrono::seconds kUnusedMax{120};
 
+// For the other server to close after us. Nothing that it could still read or say is wanted.
+constexpr std::chrono::seconds kLastWordMax{1};
+
 // A leader that is called is trusted, and Consul sets no limit to what it answers: all keys, say.
 constexpr std::uint32_t kReplyBytesMax = 1U << 30;
 
@@ -63,6 +66,10 @@ void ClientSession::abandon(sy_netrpc_invocation& invocation) {
   } else {
     session().reset(stream->id);
     static_cast<void>(forget(*stream));
+    if (session().silent()) { // the request may be in the kernel's queue, and arrive much later
+      retire();
+      if (calls_ == 0 && queued_.empty()) end(SY_CLOSE_TIMED_OUT);
+    }
   }
   rest_if_unused();
   end_turn();
@@ -247,15 +254,13 @@ void ClientSession::retire() {
 
 void ClientSession::rest_if_unused() {
   if (calls_ > 0 || !queued_.empty()) return;
-  if (retired_) {
-    finish(SY_CLOSE_FINISHED);
-  } else {
-    loop().deadlines.arm_after(unused_, kUnusedMax);
-  }
+  if (retired_) finish(SY_CLOSE_FINISHED);
+  loop().deadlines.arm_after(unused_, retired_ ? kLastWordMax : kUnusedMax);
 }
 
 void ClientSession::unused(void* self) {
   auto& session = *static_cast<ClientSession*>(self);
+  if (session.retired_) session.end(SY_CLOSE_TIMED_OUT);
   session.retire();
   session.end_turn();
 }

@@ -85,6 +85,9 @@ public:
   /// soon. deadline() may be earlier afterwards.
   void expect(std::chrono::nanoseconds now) noexcept;
 
+  /// The peer has been silent for so long that it was pinged, and still is.
+  [[nodiscard]] bool silent() const noexcept { return probing_ && !heard_; }
+
   /// When to call advance() next.
   [[nodiscard]] std::chrono::nanoseconds deadline() const noexcept { return deadline_; }
 

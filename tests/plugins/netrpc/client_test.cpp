@@ -239,7 +239,11 @@ TEST_F(NetrpcClient, EndsACallWhoseTimeIsUp) {
   call(called, "Slow.Get");
   reach_ourselves();
   const auto held = slow.take();
-  advance(10 * kSecond);
+  advance(2 * kSecond);
+  Asked meanwhile;
+  call(meanwhile);
+  meanwhile.outcome(); // so the server is not silent
+  advance(8 * kSecond);
   EXPECT_EQ(called.outcome().status, SY_TIMED_OUT);
   EXPECT_EQ(slow.cancelled(1).at(0), held.call) << "the stream is reset";
   reply(held, "\xc0");
@@ -263,6 +267,44 @@ TEST_F(NetrpcClient, GivesUpASessionOnWhichNothingFollowsACall) {
   ASSERT_EQ(host.connections, 0);
   EXPECT_EQ(asked.outcome().status, SY_CLOSED);
   EXPECT_EQ(host.closed(1).at(0), SY_CLOSE_TIMED_OUT);
+}
+
+TEST_F(NetrpcClient, ResetsASilentSessionWithItsLastCall) {
+  Asked asked[2];
+  call(asked[0]);
+  auto server = reach_test();
+  call(asked[1]);
+  settle();
+  advance(2 * kSecond);
+  client().cancel(instance, asked[0].invocation);
+  EXPECT_EQ(asked[0].outcome().status, SY_CANCELLED);
+  settle();
+  EXPECT_EQ(host.connections, 1) << "the other may still be answered";
+  Asked later;
+  call(later);
+  settle();
+  client().cancel(instance, asked[1].invocation);
+  EXPECT_EQ(asked[1].outcome().status, SY_CANCELLED);
+  settle();
+  ASSERT_EQ(host.connections, 0);
+  EXPECT_EQ(host.closed(1).at(0), SY_CLOSE_TIMED_OUT);
+  reach_ourselves();
+  EXPECT_EQ(later.outcome().status, SY_OK);
+}
+
+TEST_F(NetrpcClient, WaitsOnlyASecondForAServerThatDoesNotClose) {
+  Asked asked;
+  call(asked);
+  auto server = reach_test();
+  server.receive(1, request(1, "Status.Ping").size());
+  server.send(1, response(1, "Status.Ping"));
+  asked.outcome();
+  auto drained = drain();
+  server.read_to_end();
+  settle();
+  advance(kSecond);
+  ASSERT_EQ(host.connections, 0);
+  drained.wait();
 }
 
 TEST_F(NetrpcClient, EndsACallThatIsCancelled) {
