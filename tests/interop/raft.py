@@ -155,9 +155,9 @@ class Raft(ClusterTest):
             cluster.settle()
             slow.road.pace = size / (2 * patience)
             leader.apply(f"set large {'x' * size}")
-            leader.server.wait_for_line(f"cannot be reached address={slow.road.address} why=it takes no entries in time")
+            leader.server.wait_for_line(f"takes no entries in time address={slow.road.address}")
             cluster.settle()
-            leader.server.wait_for_line(f"reached again address={slow.road.address}")
+            leader.server.wait_for_line(f"takes entries again address={slow.road.address}")
 
     def watch(self, node, index, began):
         """Until it has applied that: once it knows a leader it does so all the time, for it hears of that one."""

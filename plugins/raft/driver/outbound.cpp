@@ -52,18 +52,19 @@ void Outbound::push(Outgoing request) {
 Time Outbound::next_deadline() const noexcept {
   if (requests_.empty()) return connection_ ? unused_at_ : Time::max();
   const auto& oldest = requests_.front();
-  return oldest.deadline + all_.config.io_timeout * (slow_ ? oldest.size / kTimeoutScale : 0);
+  const auto more = too_large_ != 0 ? oldest.size / kTimeoutScale : 0;
+  return oldest.deadline + all_.config.io_timeout * more;
 }
 
 void Outbound::advance(Time now) {
   if (next_deadline() > now) return;
   if (requests_.empty()) return fail(SY_CLOSE_FINISHED);
-  constexpr std::string_view kWhy = "it takes no entries in time"; // heartbeats need no disk
-  if (lane_ == Lane::Log && requests_.front().sent) {
-    slow_ = true;
-    all_.reached.tell(address_, kWhy);
+  if (const auto& oldest = requests_.front(); lane_ == Lane::Log && oldest.sent) {
+    if (oldest.size >= kTimeoutScale) too_large_ = oldest.size;
+    if (!std::exchange(late_, true))
+      all_.host.log(SY_LOG_WARN, "a server takes no entries in time address=" + address_);
   }
-  fail(SY_CLOSE_TIMED_OUT, kWhy);
+  fail(SY_CLOSE_TIMED_OUT, "it takes no entries in time"); // heartbeats need no disk
 }
 
 void Outbound::fail(sy_close_reason reason, std::string_view why) {
@@ -297,7 +298,10 @@ void Outbound::take_answers() {
     if (broken || !*frame) break;
     auto& request = answered.emplace_back(std::move(requests_.front()));
     requests_.pop_front();
-    if (request.size >= kTimeoutScale && all_.node->now() < request.deadline) slow_ = false;
+    if (too_large_ != 0 && request.size >= too_large_ / 2 && all_.node->now() < request.deadline)
+      too_large_ = 0;
+    if (std::exchange(late_, false))
+      all_.host.log(SY_LOG_INFO, "a server takes entries again address=" + address_);
     if (lane_ == Lane::Log && !requests_.empty()) // the next one had to wait for this one
       requests_.front().deadline = all_.node->now() + all_.config.io_timeout;
     answers.push_back(

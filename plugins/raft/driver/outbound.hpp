@@ -63,8 +63,9 @@ private:
   const Lane lane_;
   Connection connection_;
   bool dialling_ = false;
-  bool answered_ = false; ///< on this connection
-  bool slow_ = false; ///< an answer did not come in time, and no large request has had one since
+  bool answered_ = false;     ///< on this connection
+  bool late_ = false;         ///< entries were not answered in time, and none since
+  std::size_t too_large_ = 0; ///< size of a request that was not, until a like one is; 0: none
   bool writing_ = false;
   bool waiting_ = false;
   std::deque<Request> requests_; ///< without their answer
