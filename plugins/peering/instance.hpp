@@ -8,6 +8,7 @@
 #include <plugins/peering/services.hpp>
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -30,6 +31,12 @@ public:
   void quiesce(const StateSink&) { leave(); }
 
   void take_over(const State&) { activate(); }
+
+  /// Streams end, or grpc would wait for those that were dialled.
+  void drain(std::chrono::nanoseconds, DrainDone done) {
+    leave();
+    done();
+  }
 
   void stop();
 

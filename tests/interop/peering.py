@@ -6,6 +6,7 @@ import concurrent.futures
 import itertools
 import json
 import select
+import signal
 import socket
 import threading
 import time
@@ -107,6 +108,13 @@ class Peering(Peered):
             command("plugin", "swap", "peering", *control)
             self.assertIn("cannot exchange the secret", establishing.result())
         self.assertFalse(select.select(silent[-1:], [], [], 0)[0], "the last one was dialled")
+
+    def test_a_server_that_stops_does_not_wait_for_its_stream(self):
+        _, there = self.sharing()
+        dialler = there.members[0]
+        dialler.speaker.close()
+        dialler.server.signal(signal.SIGTERM)
+        self.assertEqual(dialler.server.wait(limit=12), 0, "half of limits.drain_timeout is 15 s")
 
     def test_a_deleted_peering_leaves_nothing(self):
         for deletes_there in (False, True):
