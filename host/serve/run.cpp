@@ -300,6 +300,7 @@ private:
     look_.async_wait([this](boost::system::error_code) {
       server_.look_at_loops();
       server_.look_at_certificate();
+      server_.look_at_capacity();
       if (!reloads_->under_way()) server_.look_at_plugins();
       if (watched_ && !server_.stuck_loop()) tell_supervisor("WATCHDOG=1");
       save_records();

@@ -117,6 +117,9 @@ public:
   /// And for tls.certificate: the log says once that it is outdated.
   void look_at_certificate();
 
+  /// And for connections that were turned away `at_capacity`, which are told for a minute.
+  void look_at_capacity();
+
   /// A sentence of a loop that does not return from `plugin` within limits.control_timeout.
   [[nodiscard]] std::optional<std::string> blocked_by(const Instance& plugin) const;
 
@@ -156,8 +159,10 @@ private:
   Loops loops_;
   LoopWatch watch_{log_.component("listen")};
   HealthWatch health_;
-  std::string outdated_; ///< what the log has said of the certificate
-  Prepared in_use_;      // what the loops have
+  std::string outdated_;                 ///< what the log has said of the certificate
+  std::uint64_t turned_away_ = 0;        ///< at capacity, as of the last look
+  Loop::Clock::time_point full_until_{}; ///< a minute after the look that found more
+  Prepared in_use_;                      // what the loops have
   sy_loops loop_service_;
   Services services_;
   std::optional<PluginSet> plugins_;

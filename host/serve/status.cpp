@@ -2,8 +2,10 @@
 #include <host/serve/totals.hpp>
 
 #include <boost/json/array.hpp>
+#include <spdlog/spdlog.h>
 
 #include <unistd.h>
+#include <utility>
 
 namespace switchyard::host {
 
@@ -78,7 +80,19 @@ json::object describe(const Generations& plugin) {
   return object;
 }
 
+constexpr std::string_view kFull =
+    "connections are turned away at capacity, those of other servers too: raise "
+    "limits.connections or the descriptors (LimitNOFILE), or lower limits.connections_per_client";
+
 } // namespace
+
+void Server::look_at_capacity() {
+  const auto count = totals(loops_).closed[static_cast<std::size_t>(CloseReason::AtCapacity)];
+  if (std::exchange(turned_away_, count) == count) return;
+  const auto now = Loop::Clock::now();
+  if (std::exchange(full_until_, now + std::chrono::minutes{1}) <= now)
+    log_.component("listen")->warn(kFull);
+}
 
 json::object Server::status() const {
   json::array listeners;
@@ -112,6 +126,8 @@ json::object Server::status() const {
   if (const auto outdated = in_use_.tls->outdated(std::time(nullptr)); !outdated.empty())
     warnings.emplace_back(
         outdated + ": clients refuse this server; renew it and reload, or set the clock right");
+
+  if (Loop::Clock::now() < full_until_) warnings.emplace_back(kFull);
 
   const auto uptime = std::chrono::steady_clock::now() - started_;
   return {

@@ -305,6 +305,8 @@ class Shortage(unittest.TestCase):
             self.assertEqual(status["closed"]["at_capacity"], 200 - len(served))
             self.assertEqual(status["open"], len(served))
             server.wait_for_line("reason=at_capacity .*no descriptor is left")
+            server.wait_for_line("warning .*turned away at capacity")
+            self.assertRegex(server.status()["warnings"][0], "turned away at capacity")
             for connection in served:
                 wire.ping(connection)
             held.close()
