@@ -3,6 +3,7 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
+#include <algorithm>
 #include <atomic>
 #include <span>
 #include <unistd.h>
@@ -53,20 +54,43 @@ std::pair<std::uintptr_t, std::uintptr_t> counter_and_stack(const ucontext_t& co
 #endif
 }
 
-/// The kernel copies, so that the end of the stack is no crash.
+/// Has the kernel copy, so that what is not mapped is no crash. How many bytes; -1 for none.
+long peek(std::uintptr_t address, std::span<std::byte> into) noexcept {
+  iovec to{into.data(), into.size()};
+  iovec from{reinterpret_cast<void*>(address), into.size()};
+  return ::syscall(SYS_process_vm_readv, ::getpid(), &to, 1, &from, 1, 0);
+}
+
+/// Whether it can be where a call returns to, unlike the address of a function.
+bool follows_call(std::uintptr_t address) noexcept {
+#if defined(__x86_64__)
+  // Source: Intel SDM vol. 2, CALL: E8 and four bytes, or FF /2 and up to five behind its ModR/M.
+  std::array<std::uint8_t, 7> code{};
+  if (peek(address - code.size(), std::as_writable_bytes(std::span{code})) <= 0) return false;
+  const auto indirect = [&](std::size_t length) {
+    const auto at = code.size() - length;
+    return code[at] == 0xff && (code[at + 1] & 0x38) == 0x10;
+  };
+  return code[2] == 0xe8 || std::ranges::any_of(std::array{2U, 3U, 4U, 6U, 7U}, indirect);
+#else
+  // Source: Arm ARM, C6.2: BL and BLR.
+  std::uint32_t code = 0;
+  if (peek(address - sizeof code, std::as_writable_bytes(std::span{&code, 1})) <= 0) return false;
+  return (code & 0xfc000000) == 0x94000000 || (code & 0xfffffc1f) == 0xd63f0000;
+#endif
+}
+
 std::optional<CodePlace> caller_on(std::uintptr_t stack) noexcept {
   std::array<std::uintptr_t, 128> words{};
   bool begun = false;
   for (std::size_t at = 0; at < kStackLooked; at += sizeof words) {
-    iovec to{words.data(), sizeof words};
-    iovec from{reinterpret_cast<void*>(stack + at), sizeof words};
-    const auto got = ::syscall(SYS_process_vm_readv, ::getpid(), &to, 1, &from, 1, 0);
+    const auto got = peek(stack + at, std::as_writable_bytes(std::span{words}));
     if (got <= 0 && !begun) continue; // the pointer of an exhausted stack is beyond it
     if (got <= 0) break;
     begun = true;
     const auto count = static_cast<std::size_t>(got) / sizeof(std::uintptr_t);
     for (const auto word : std::span{words}.first(count)) {
-      if (const auto place = place_at(word)) return place;
+      if (const auto place = place_at(word); place && follows_call(word)) return place;
     }
     if (count < words.size()) break;
   }

@@ -148,6 +148,22 @@ TEST_F(CrashBox, FindsThePluginThatHasCalledWhatCrashed) {
   EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
 }
 
+TEST_F(CrashBox, TakesNoPointerToAFunctionForACall) {
+  const Code code;
+  static char* function = nullptr;
+  const Code other;
+  function = static_cast<char*>(other.begin) + 64;
+  crash([&] {
+    const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
+    const LoadedCode bystander{other.begin, Code::kSize, 0, "other", 1, "ff"};
+    code.call([] {
+      [[maybe_unused]] char* const volatile on_the_stack = function;
+      std::abort();
+    });
+  });
+  EXPECT_THAT(said, HasSubstr(" in a call of plugin netrpc "));
+}
+
 TEST_F(CrashBox, BlamesNobodyForWhatIsNobodys) {
   const Code code;
   EXPECT_EQ(
