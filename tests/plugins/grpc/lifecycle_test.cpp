@@ -149,6 +149,7 @@ TEST_F(GrpcLifecycle, WaitsForAClientThatMayStillBeReadingItsAnswer) {
   finish(service.take().call, SY_GRPC_OK, std::string(640U << 10, 'x')); // 20 s of a slow line
   while (!client.find(FrameType::Headers).value().header.has(http2::Flag::EndStream)) {
   }
+  service.ended(1); // ThreadSanitizer may take longer over gRPC's last write than stop() waits
   auto drained = drain();
   ASSERT_TRUE(client.find(FrameType::GoAway));
   settle();
