@@ -17,7 +17,7 @@ target_link_libraries(host_command_author
 # Every command, and with serve and check the whole host.
 if(TARGET switchyard::host_plugin AND TARGET switchyard::host_serve)
   add_library(host_command STATIC
-    cert_create.cpp check.cpp cluster.cpp command_line.cpp confirm.cpp members.cpp offline.cpp peering.cpp plugin_hash.cpp plugin_list.cpp plugin_swap.cpp plugin_why.cpp proxy.cpp reload.cpp serve.cpp)
+    cert_create.cpp check.cpp cluster.cpp command_line.cpp confirm.cpp members.cpp offline.cpp peering.cpp plugin_command.cpp plugin_hash.cpp plugin_list.cpp plugin_swap.cpp plugin_why.cpp proxy.cpp reload.cpp serve.cpp)
   add_library(switchyard::host_command ALIAS host_command)
   target_link_libraries(host_command
     PUBLIC switchyard::host_command_author switchyard::host_command_parts switchyard::host_plugin switchyard::host_proxy

@@ -52,6 +52,8 @@ struct Order {
   std::string plugin;
   std::string file;
   std::string key;
+  std::string command;
+  std::string arguments = "{}";
   bool only_canary = false;
   std::function<ExitCode()> carry_out;
 };
@@ -170,6 +172,22 @@ void add_swap(CLI::App& plugin, Order& order) {
   });
 }
 
+void add_plugin_command(CLI::App& plugin, Order& order) {
+  auto* command =
+      add_asking(plugin, "command", "Have a plugin carry out a command of its own", order.target);
+  command->add_option("command", order.command, "As its manual has it, such as raft.followers")
+      ->type_name("WORD.VERB")
+      ->required();
+  command->add_option("arguments", order.arguments, R"(An object, such as '{"name": "west"}')")
+      ->type_name("JSON");
+  command->footer("\nThe answer is printed as it comes: one line of JSON.");
+  command->callback([&order] {
+    order.carry_out = [&order] {
+      return plugin_command(order.target, order.command, order.arguments);
+    };
+  });
+}
+
 /// What makes a plugin that `sha256` and `host.trusted_keys` take.
 void add_trust(CLI::App& plugin, Order& order) {
   auto* hash = add(plugin, "hash", "Print the sha256 that pins a file in the configuration");
@@ -205,6 +223,7 @@ void add_plugin(CLI::App& app, Order& order) {
   why->callback(
       [&order] { order.carry_out = [&order] { return plugin_why(order.target, order.plugin); }; });
   add_swap(*plugin, order);
+  add_plugin_command(*plugin, order);
   add_trust(*plugin, order);
   add_author_commands(*plugin, order.author, order.carry_out);
 }

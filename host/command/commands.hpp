@@ -62,6 +62,8 @@ struct CertificateOrder {
 [[nodiscard]] ExitCode plugin_swap(const Target& target, const SwapOrder& order);
 [[nodiscard]] ExitCode
 plugin_rollback(const Target& target, const std::string& name, bool only_canary);
+[[nodiscard]] ExitCode
+plugin_command(const Target& target, const std::string& command, const std::string& arguments);
 [[nodiscard]] ExitCode plugin_hash(Output output, const std::string& file);
 [[nodiscard]] ExitCode plugin_sign(Output output, const std::string& file, const std::string& key);
 [[nodiscard]] ExitCode cert_create(const CertificateOrder& order);

@@ -36,6 +36,9 @@ class ClusterCommand(unittest.TestCase):
             self.assertEqual(sorted(server["id"] for server in shown["servers"]), ["s1", "s2", "s3"])
             self.assertIn("leader", self.on(first, "peers"))
 
+            followers = json.loads(command("plugin", "command", "raft.followers", "--socket", first.server.socket))["followers"]
+            self.assertEqual({follower["id"] for follower in followers}, {"s1", "s2", "s3"} - {first.name})
+
             other = next(node for node in cluster.nodes if node is not first)
             self.assertIn("does not lead", self.on(other, "transfer", expected=1))
             self.assertIn("no server is called s9", self.on(first, "transfer", "s9", expected=1))

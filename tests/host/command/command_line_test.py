@@ -67,7 +67,7 @@ class Usage(CommandLine):
         self.assertEqual((done.returncode, done.stderr), (FAILED, "switchyard: the answer cannot be written: No space left on device\n"))
 
     def test_every_command_has_help(self):
-        for command in ("serve", "check", "status", "metrics", "plugin list", "plugin why", "plugin swap", "plugin rollback", "plugin new", "plugin check", "cert create", "proxy", "version",
+        for command in ("serve", "check", "status", "metrics", "plugin list", "plugin why", "plugin swap", "plugin rollback", "plugin command", "plugin new", "plugin check", "cert create", "proxy", "version",
                         "peering generate-token", "peering establish", "peering list", "peering read", "peering delete"):  # fmt: skip
             with self.subTest(command):
                 done = self.run_command(*command.split(), "--help")
@@ -80,6 +80,8 @@ class Usage(CommandLine):
             "", "srve", "serve --port 1", "plugin", "plugin why", "plugin list extra", "plugin swap", "plugin rollback", "plugin new", "plugin new a --lang go", "plugin new A", "plugin check", "plugin check a --with b={c", "cert", "status --config",
             "cert create --days 0", "cert create --days x", "serve status", "proxy", "proxy x", "peering", "peering read", "peering list x",
             "plugin swap a --canary 0", "plugin swap a --canary 100", "plugin swap a --canary-for 1s", "plugin swap a --canary 5 --canary-for 0s",
+            "plugin command", "plugin command status", "plugin command a.", "plugin command .b", "plugin command cluster.recover", "plugin command plugin.swap",
+            "plugin command a.b {", "plugin command a.b 1", 'plugin command a.b {"command":"reload"}',
             "peering establish x token --wait soon", "peering delete x --wait -1s",
         ):  # fmt: skip
             with self.subTest(arguments):
@@ -236,6 +238,7 @@ class WithServer(CommandLine):
         self.assertIn("x", done.stderr)
         nobody = "no plugin of this server carries out 'peering.list': enable [plugin.peering] in the configuration; if it is there, \"switchyard plugin why peering\" says more"
         self.expect(FAILED, "", f"switchyard: {nobody}\n", "peering", "list")
+        self.expect(FAILED, "", f"switchyard: {nobody}\n", "plugin", "command", "peering.list")
 
         server.send_signal(signal.SIGTERM)
         self.assertEqual(server.wait(timeout=30), DONE)
