@@ -55,7 +55,9 @@ json::object to_json(const ConfigError& error) {
         {"key", problem.key},
         {"text", problem.text}});
   }
-  return {{"ok", false}, {"problems", std::move(problems)}};
+  auto lines = describe(error);
+  if (lines.ends_with('\n')) lines.pop_back();
+  return {{"ok", false}, {"error", lines}, {"problems", std::move(problems)}};
 }
 
 ExitCode once_written(ExitCode code) {

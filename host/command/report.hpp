@@ -29,7 +29,7 @@ void print(const boost::json::object& value);
 [[nodiscard]] ConfigError
 refusals(const std::string& file, const std::vector<std::string>& sentences);
 
-/// {"ok": false, "problems": [{"file", "line", "key", "text"}…]}
+/// {"ok": false, "error": a line each, "problems": [{"file", "line", "key", "text"}…]}
 [[nodiscard]] boost::json::object to_json(const ConfigError& error);
 
 } // namespace switchyard::host

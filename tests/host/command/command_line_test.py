@@ -130,7 +130,7 @@ class Check(CommandLine):
                 self.expect(FAILED, "", said, command, "--config", "x.toml")
                 done = self.run_command(command, "--json", "--config", "x.toml")
                 self.assertEqual((done.returncode, done.stderr), (FAILED, ""))
-                self.assertEqual(json.loads(done.stdout), {"ok": False, "problems": [
+                self.assertEqual(json.loads(done.stdout), {"ok": False, "error": said.strip(), "problems": [
                     {"file": "x.toml", "line": 2, "key": "limits.spin", "text": spin},
                     {"file": "x.toml", "line": 3, "key": "limits.spun", "text": spun},
                 ]})  # fmt: skip
