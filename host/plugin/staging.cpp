@@ -397,6 +397,8 @@ OrRefusal<StagedFile> StagingDirectory::stage(const PluginSource& source) {
   };
   if (!to.open()) return failed(errno);
   StagedFile copy{std::move(to), path}; // removed on every way out but the last
+  // It may have been mounted anew; the loader's word for that would be held against the plugin.
+  if (!lets_code_run(path_)) return refuse(StagingNoExec, source.plugin, {path_});
 
   Sha256 sha256;
   std::vector<char> buffer(std::size_t{256} * 1024);

@@ -159,6 +159,19 @@ TEST(Staging, SaysThatNoCodeCanRunThere) {
   EXPECT_EQ(::umount(yard.data_dir().c_str()), 0);
 }
 
+TEST(Staging, SaysSoOfAFileSystemThatWasMountedAnew) {
+  const Yard yard;
+  if (!mount_at(yard.data_dir(), 0, nullptr)) GTEST_SKIP() << "only root can mount";
+  auto directory = StagingDirectory::open(yard.data_dir());
+  ASSERT_TRUE(directory) << directory.error().text;
+  ASSERT_EQ(::mount(nullptr, yard.data_dir().c_str(), nullptr, MS_REMOUNT | MS_NOEXEC, nullptr), 0);
+  const auto staged = directory->stage({"one", yard.put("one").string(), "plugins.toml:1"});
+  ASSERT_FALSE(staged);
+  EXPECT_EQ(staged.error().code, RefusalCode::StagingNoExec);
+  EXPECT_TRUE(std::filesystem::is_empty(directory->path()));
+  EXPECT_EQ(::umount2(yard.data_dir().c_str(), MNT_DETACH), 0);
+}
+
 // `switchyard check` beside a server: what one clears away is never what the other makes just now.
 // A lock belongs to an open file, so that threads meet here as processes do.
 TEST(Staging, IsSharedByTwoAtOnce) {
