@@ -17,12 +17,20 @@ string(REPLACE "\"tls/" "\"/etc/switchyard/tls/" settings "${settings}")
 string(REPLACE "\"trusted.pem\"" "\"/etc/switchyard/trusted.pem\"" settings "${settings}")
 string(REPLACE "are relative to the directory the server is started in." "are relative to /etc/switchyard." settings
   "${settings}")
+string(REPLACE "\n\n[host]" "\n# The READMEs that are named here are in /usr/share/doc/switchyard.\n\n[host]" settings "${settings}")
 string(REPLACE "Prove a change with `switchyard check`."
   "Prove a change with `switchyard check --config /etc/switchyard/plugins.toml`." settings "${settings}")
 file(WRITE ${made}/plugins.toml "${settings}")
 install(FILES ${made}/plugins.toml DESTINATION /etc/switchyard COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES switchyard.service DESTINATION /lib/systemd/system COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES switchyard.socket DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/switchyard/examples COMPONENT server)
+
+# What an operator reads, under the names by which plugins.toml and they themselves know each other.
+foreach(folder host host/control host/crash host/isolate host/reload host/swap packaging
+    plugins/netrpc plugins/grpc plugins/raft plugins/catalog plugins/peering)
+  install(FILES ${PROJECT_SOURCE_DIR}/${folder}/README.md
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/switchyard/${folder} COMPONENT server)
+endforeach()
 
 find_program(GZIP gzip REQUIRED)
 function(compressed from to)

@@ -116,6 +116,11 @@ class Packages(unittest.TestCase):
         inside("test ! -e /etc/systemd/system/multi-user.target.wants/switchyard.service")
         inside("test ! -e /var/lib/switchyard; getent passwd switchyard")
 
+    def test_2_what_the_configuration_refers_to_is_installed(self):
+        named = set(re.findall(r"((?:host|plugins)/\w+/README\.md)", inside(f"cat {TOML}")))
+        self.assertTrue(named)
+        inside("cd /usr/share/doc/switchyard && ls " + " ".join(named))
+
     def test_3_the_server_answers(self):
         inside(f"sed -i '0,/127.0.0.1:8300/s//127.0.0.1:0/' {TOML} && switchyard check --config {TOML}")
         with serving() as listeners:
