@@ -184,7 +184,10 @@ void Lane::carry(Waiting sent) {
 }
 
 void Lane::ended(const PassedEnded& ended) {
-  const auto failed = ended.reason == CloseReason::Internal || ended.reason == CloseReason::Refused;
+  // The limits are ours: over there it is at capacity when it has run out of descriptors.
+  const auto failed = ended.reason == CloseReason::Internal ||
+                      ended.reason == CloseReason::Refused ||
+                      ended.reason == CloseReason::AtCapacity;
   const auto held = passed_.extract(ended.id); // its place goes with it
   if (held.empty()) {                          // one that is carried, unless its client was faster
     const auto carried = carried_.find(ended.id);

@@ -174,10 +174,18 @@ TEST_F(LaneTest, HearsWhatAProcessSaidBeforeItsEnd) {
   EXPECT_EQ(instance_.errors, 0U);
 }
 
+TEST_F(LaneTest, HoldsItAgainstAProcessThatHasNoDescriptorLeft) {
+  const auto process = start_process();
+  const auto client = arrive();
+  const auto id = take(process).id;
+  EXPECT_EQ(process.send(PassedEnded{id, CloseReason::AtCapacity}), Channel::Sent::Whole);
+  on_lane([](Lane& lane) { lane.close(); });
+  EXPECT_EQ(loop_.closed(CloseReason::AtCapacity), 1U);
+  EXPECT_EQ(instance_.errors, 1U);
+}
+
 TEST_F(LaneTest, RefusesWhatHasWaitedForTooLong) {
-  loop_.run([this] {
-    lane_ = std::make_shared<Lane>(loop_.owner(), instance_, 0ms, 1h, [](Lane::Fault) {});
-  });
+  loop_.run([this] { lane_ = make_lane(0ms, 1h); });
   const auto client = arrive();
   expect_end(client);
   EXPECT_EQ(loop_.run([this] { return loop_.closed(CloseReason::Refused); }), 1U);
