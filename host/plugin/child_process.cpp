@@ -6,12 +6,15 @@
 
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <fcntl.h>
+#include <mutex>
 #include <poll.h>
 #include <sched.h>
 #include <spawn.h>
 #include <unistd.h>
+#include <vector>
 
 extern "C" { // glibc 2.36 forgot to say so
 #include <sys/pidfd.h>
@@ -26,6 +29,24 @@ constexpr int kFirstFree = 10;
 /// A third of the share that others have of a busy processor (sched(7)). Not less: a trial has its
 /// time limits on a machine that is overloaded, too.
 constexpr int kNicer = 5;
+
+/// For the end of one that was killed; a debugger, the freezer or a disk may hold it for ever.
+constexpr std::chrono::milliseconds kReapLimit{500};
+
+/// False while it is still to be waited for.
+bool reap(pid_t process, int& status) {
+  return ::waitpid(process, &status, WNOHANG) != 0;
+}
+
+/// Reaps those that were `held` before and have ended since; 0: no other one is.
+void reap_later(pid_t held) {
+  static std::mutex mutex;
+  static auto& all = *new std::vector<pid_t>; // a thread may come here while the process exits
+  const std::lock_guard lock{mutex};
+  int status = 0;
+  std::erase_if(all, [&](pid_t process) { return reap(process, status); });
+  if (held != 0) all.push_back(held);
+}
 
 } // namespace
 
@@ -80,9 +101,15 @@ int ChildProcess::end() {
   // Not reaped yet, so the number is still its own, and its group's.
   if (!has_ended()) ::kill(process_, SIGKILL);
   ::kill(-process_, SIGKILL);
-  int status = 0;
-  while (::waitpid(process_, &status, 0) < 0 && errno == EINTR) {
+  int status = W_EXITCODE(0, SIGKILL);
+  const auto limit = std::chrono::steady_clock::now() + kReapLimit;
+  auto reaped = reap(process_, status);
+  while (!reaped && std::chrono::steady_clock::now() < limit) {
+    pollfd ends{has_ended() ? -1 : ended_.get(), POLLIN, 0}; // a tracer hears of it before us
+    ::poll(&ends, 1, 1);
+    reaped = reap(process_, status);
   }
+  reap_later(reaped ? 0 : process_);
   process_ = 0;
   ended_ = FileDescriptor{};
   return status;

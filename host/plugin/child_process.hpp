@@ -37,7 +37,8 @@ public:
 
   [[nodiscard]] bool has_ended() const;
 
-  /// Kills what is left of it and returns its wait status.
+  /// Kills what is left of it and returns its wait status. One that the kernel does not give back
+  /// within half a second counts as killed, and is reaped at the end of a later one.
   int end();
 
 private:

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`isolation = "process"`: a plugin in a process of its own serves as it does in the server's, and its end costs its own connections only."""
 
+import ctypes
 import json
 import os
 import pathlib
@@ -24,6 +25,7 @@ KILLS = 3  # the wait before a restart doubles each time
 SWAPS = 100 if SOAK else 5 if SANITIZED else 10
 ECHO = {"echo": {"library": "echo.so", "isolation": "process"}}
 PATIENT = {"restart_wait": "60s"}  # limits with which a connection waits for an instrumented process, too
+PTRACE_SEIZE = 0x4206
 PIECE = 100_000
 LARGE = os.urandom(3 << 20)
 
@@ -240,6 +242,20 @@ class Ends(unittest.TestCase):
             os.kill(pid, signal.SIGCONT)
             server.wait_for_line("plugin.echo: well again")
             self.assertEqual((echo(server.address, STREAM), process_of(server)), (b"", pid))
+
+    def test_one_that_a_debugger_holds_is_not_waited_for(self):
+        with Server(plugins=ECHO, limits=PATIENT) as server:
+            pid = process_of(server)
+            if ctypes.CDLL(None).ptrace(PTRACE_SEIZE, pid, None, None) != 0:
+                self.skipTest("no process may be traced here")
+            os.kill(pid, signal.SIGKILL)
+            try:
+                self.assertTrue(settles(lambda: process_of(server) not in (0, pid)))
+                self.assertEqual(echo(server.address, STREAM), b"")
+            finally:
+                os.waitpid(pid, 0)  # only now does the server get it
+            command("plugin", "swap", "echo", "--socket", server.socket)
+            self.assertTrue(settles(lambda: not alive(pid)))
 
     def test_it_leaves_signals_to_the_server(self):
         """systemd sends SIGTERM to each process of a service."""
