@@ -25,7 +25,9 @@ Refusal load_refusal(
     return refuse(SymbolUndefined, plugin, {path, boost::core::demangle(name.c_str())});
   }
   if (const auto at = text.find(kNoLibrary); at != std::string::npos) {
-    return refuse(LibraryMissing, plugin, {path, text.substr(0, at)});
+    const auto missing = text.substr(0, at);
+    return missing == staged ? refuse(CopyMissing, plugin, {path, staged})
+                             : refuse(LibraryMissing, plugin, {path, missing});
   }
   if (text.starts_with(staged + ": ")) text.erase(0, staged.size() + 2);
   return refuse(LoadFailed, plugin, {path, text});

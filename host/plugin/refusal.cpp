@@ -149,6 +149,7 @@ constexpr std::array kSentences{
         "it "
         "is built"},
     Sentence{LibraryMissing, "{} cannot be loaded: {} is missing: install its package"},
+    Sentence{CopyMissing, "{} cannot be loaded: its copy {} is missing: plugin swap makes another"},
     Sentence{LoadFailed, "{} cannot be loaded: {}"},
     Sentence{DescriptorInvalid, "{} has a wrong descriptor: {}"},
     Sentence{

@@ -391,6 +391,7 @@ OrRefusal<StagedFile> StagingDirectory::stage(const PluginSource& source) {
   if (!opened) return opened.error();
   const auto& from = *opened;
 
+  if (!temporary_) ::mkdir(path_.c_str(), 0700); // somebody may have tidied data_dir
   auto [to, path] = make_file(path_);
   const auto failed = [&](int error) {
     return refuse(StagingFailed, source.plugin, {source.path, path_, error_text(error)});

@@ -5,7 +5,9 @@ import ctypes
 import json
 import os
 import pathlib
+import shutil
 import signal
+import ssl
 import tempfile
 import time
 import unittest
@@ -216,9 +218,9 @@ class Ends(unittest.TestCase):
     def test_while_it_cannot_be_started_connections_wait_for_so_long(self):
         limits = {"restart_wait": "200ms", "restart_delay": "100ms"}
         with Server(plugins={**ECHO, "netrpc": {"library": "netrpc.so"}}, limits=limits) as server:
-            os.unlink(plugin(server)["staged"])
+            shutil.rmtree(pathlib.Path(plugin(server)["staged"]).parent)
             os.kill(process_of(server), signal.SIGKILL)
-            self.assertTrue(settles(lambda: "is missing" in plugin(server)["process"]["last_end"]))
+            self.assertTrue(settles(lambda: "is missing: plugin swap" in plugin(server)["process"]["last_end"]))
             for _ in range(3):
                 with wire.dial(server.address) as connection:
                     wire.send(connection, bytes([STREAM]))
