@@ -367,8 +367,8 @@ void Connection::end(CloseReason reason) {
   if (dialled_ && reason == CloseReason::TimedOut) {
     const linger at_once{1, 0};
     ::setsockopt(socket(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
-  } else if (tls_ != nullptr) {
-    tls_->say_goodbye();
+  } else if (tls_ != nullptr && reason != CloseReason::Internal) {
+    tls_->say_goodbye(); // which says that nothing is missing (RFC 8446, 6.1)
   }
   boost::system::error_code ignored; // nothing can be done about a close that fails
   descriptor_.close(ignored);

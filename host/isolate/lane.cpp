@@ -153,8 +153,8 @@ Channel::Sent Lane::send(Waiting& waiting) const {
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return channel_->send(waiting.passed); // which is answered as one that could not be received
   waiting.inner = FileDescriptor{ends[0]};
-  const FileDescriptor theirs{ends[1]};
-  return channel_->send(waiting.passed, theirs.get());
+  waiting.theirs = FileDescriptor{ends[1]};
+  return channel_->send(waiting.passed, ends[1]);
 }
 
 /// From here on the process has it.
@@ -170,7 +170,8 @@ void Lane::carry(Waiting sent) {
   const auto inner = Connection::open(owner_, std::move(sent.inner).release(), {}, uncounted);
   if (!inner) return refuse(*sent.connection);
   (*inner)->set_within_process(); // as if: the other end is not far
-  auto carried = std::make_unique<Carried>(Carried{*this, sent.passed.id, nullptr});
+  auto carried =
+      std::make_unique<Carried>(Carried{*this, sent.passed.id, nullptr, std::move(sent.theirs)});
   const auto done = [](void* context) {
     const auto& ended = *static_cast<const Carried*>(context);
     auto& lane = ended.lane;
@@ -192,6 +193,7 @@ void Lane::ended(const PassedEnded& ended) {
   if (held.empty()) {                          // one that is carried, unless its client was faster
     const auto carried = carried_.find(ended.id);
     if (carried == carried_.end()) return;
+    carried->second->theirs = {};
     // What the plugin has written before still goes to the wire, as long as the client takes it.
     // The end of that counts an error.
     const auto reason = failed                                 ? CloseReason::Internal

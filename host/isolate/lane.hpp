@@ -74,7 +74,8 @@ private:
     Connection* connection;
     Passed passed;
     Loop::Clock::time_point until;
-    FileDescriptor inner{}; ///< under TLS, once it was sent: our end of its socket pair
+    FileDescriptor inner{};  ///< under TLS, once it was sent: our end of its socket pair
+    FileDescriptor theirs{}; ///< and the other
   };
 
   /// A connection under TLS, between its wire and the process.
@@ -82,6 +83,9 @@ private:
     Lane& lane;
     std::uint64_t id;
     sy_pump* pump;
+    /// The process's end, until that says that it has closed it: else its death would look like
+    /// the end of an answer, and be passed on as close_notify.
+    FileDescriptor theirs;
   };
 
   [[nodiscard]] Channel::Sent send(Waiting& waiting) const;

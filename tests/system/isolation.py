@@ -190,14 +190,19 @@ class Ends(unittest.TestCase):
             certificate, key = authority.issue("server")
             tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
             with Server(tls=tls, plugins=ECHO, limits=PATIENT) as server:
-                with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
+                strict = client_context(authority)
+                strict.options &= ~ssl.OP_IGNORE_UNEXPECTED_EOF
+                with wire.handshake(wire.dial(server.address), strict) as connection:
+                    connection.suppress_ragged_eofs = False
                     exchange(connection, b"hello", bytes([STREAM]))
                     pid = process_of(server)
                     os.kill(pid, signal.SIGKILL)
-                    self.assertEqual(wire.read_to_end(connection), b"")
-                self.assertTrue(settles(lambda: process_of(server) != pid))
-                with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
+                    with self.assertRaisesRegex(ssl.SSLError, "EOF", msg="close_notify would say that nothing is missing"):
+                        connection.recv(1)
+                self.assertTrue(settles(lambda: plugin(server)["errors"] == 1))
+                with wire.handshake(wire.dial(server.address), strict) as connection:
                     exchange(connection, b"hello", bytes([STREAM]))
+                    connection.unwrap()
 
     def test_it_comes_back_when_certificates_have_moved(self):
         with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
