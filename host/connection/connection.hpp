@@ -121,6 +121,9 @@ public:
     return std::exchange(place_, std::move(place));
   }
 
+  /// As sy_connection_info has it.
+  [[nodiscard]] std::int32_t tag() const noexcept { return tag_; }
+
   /// Empty for one that was dialled or adopted.
   [[nodiscard]] std::string_view protocol() const noexcept { return protocol_; }
 

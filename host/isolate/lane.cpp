@@ -51,12 +51,14 @@ Lane::Lane(
     InstanceServices& services,
     std::chrono::milliseconds patience,
     std::chrono::milliseconds stuck_after,
-    std::function<void(Fault)> fault)
+    std::function<void(Fault)> fault,
+    std::function<void(Connection&)> give_anew)
     : owner_{owner},
       services_{services},
       patience_{patience},
       stuck_after_{stuck_after},
       fault_{std::move(fault)},
+      give_anew_{std::move(give_anew)},
       patience_over_{owner.loop().executor()},
       look_{owner.loop().executor()} {}
 
@@ -100,15 +102,15 @@ void Lane::cut(CloseReason reason) {
   expire();
 }
 
-void Lane::close_waiting() {
+void Lane::give_up_waiting() {
   for (const auto& waiting : std::exchange(waiting_, {}))
-    waiting.connection->close(CloseReason::Drained);
+    give_anew_(*waiting.connection);
   patience_over_.cancel();
 }
 
 void Lane::close() {
   cut(CloseReason::Drained);
-  close_waiting();
+  give_up_waiting();
 }
 
 sy_status Lane::take(std::uint32_t protocol, Connection& connection) {

@@ -39,12 +39,14 @@ public:
 
   /// `services`, of the instance, and `owner` outlive it. A connection waits for a process for
   /// `patience` at most, and a process that takes none for `stuck_after` is at `fault`.
+  /// `give_anew` as IsolationSurroundings has it.
   Lane(
       ConnectionOwner& owner,
       InstanceServices& services,
       std::chrono::milliseconds patience,
       std::chrono::milliseconds stuck_after,
-      std::function<void(Fault)> fault);
+      std::function<void(Fault)> fault,
+      std::function<void(Connection&)> give_anew);
 
   /// A process is there, at the other end of `channel`: those that wait go first.
   void open(Channel channel);
@@ -59,8 +61,8 @@ public:
   /// under TLS. Not any more once it is cut.
   void when_carried(std::function<void()> done);
 
-  /// Closes those that wait: no process comes for them.
-  void close_waiting();
+  /// Those that wait are given anew: no process of this generation comes for them.
+  void give_up_waiting();
 
   /// Ends what is left, for good.
   void close();
@@ -105,6 +107,7 @@ private:
   const std::chrono::milliseconds patience_;
   const std::chrono::milliseconds stuck_after_;
   const std::function<void(Fault)> fault_;
+  const std::function<void(Connection&)> give_anew_;
   std::optional<Channel> channel_;       ///< none: no process
   std::unique_ptr<Descriptor> readable_; ///< the same socket, for the reactor
   std::uint64_t opened_ = 0;             ///< counts the processes

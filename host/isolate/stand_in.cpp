@@ -214,7 +214,8 @@ sy_status StandIn::init(const sy_host* host, sy_string settings, sy_error* error
   };
   const auto patience = around_.config.limits.restart_wait;
   for (auto* owner : around_.loops)
-    lanes_.push_back(std::make_shared<Lane>(*owner, *services_, patience, limit_, accuse));
+    lanes_.push_back(
+        std::make_shared<Lane>(*owner, *services_, patience, limit_, accuse, around_.give_anew));
   {
     const SignalsBlocked blocked;
     try {
@@ -330,12 +331,12 @@ Answer StandIn::carry_out(const Call& call, Clock::time_point until) {
     return answer;
   }
   case Function::Stop: stop(until); return {};
-  case Function::AbortAll: on_each_lane([](Lane& lane) { lane.close_waiting(); }); break;
+  case Function::AbortAll: on_each_lane([](Lane& lane) { lane.give_up_waiting(); }); break;
   case Function::Drain:
     active_ = false;
     restart_at_.reset();
     if (!process_.running()) {
-      on_each_lane([](Lane& lane) { lane.close_waiting(); });
+      on_each_lane([](Lane& lane) { lane.give_up_waiting(); });
       drained();
       return {};
     }

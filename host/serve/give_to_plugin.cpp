@@ -1,3 +1,4 @@
+#include <host/connection/trial_number.hpp>
 #include <host/crash/boundary.hpp>
 #include <host/plugin/instance.hpp>
 #include <host/serve/give_to_plugin.hpp>
@@ -69,6 +70,13 @@ Taken give_to_plugin(
   const auto& protocol = plugin.manifest()->protocols[index].name;
   connection.route_to(std::move(place), protocol, tag);
   return serve_protocol(connection, index, plugin.served());
+}
+
+void give_anew(Connection& connection, const Dispatch& dispatch) {
+  const auto* route = dispatch.routes.by_protocol(connection.protocol());
+  if (route == nullptr || is_trial(connection.id())) return connection.close(CloseReason::Drained);
+  const auto taken = give_to_plugin(connection, *route, connection.tag(), dispatch);
+  if (!taken) connection.close(taken.error());
 }
 
 void give_trial(

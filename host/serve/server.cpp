@@ -164,7 +164,9 @@ std::vector<std::string> Server::start() {
       config_,
       services_,
       loop_services(loop_service_, loops_),
-      make_isolate({config_, std::move(owners)}));
+      make_isolate({config_, std::move(owners), [this](Connection& connection) {
+                      give_anew(connection, dispatch_.current());
+                    }}));
   const auto refusals = plugins_->start();
   for (const auto& refusal : refusals)
     problems.push_back(refusal.text);

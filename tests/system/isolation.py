@@ -431,6 +431,20 @@ class Versions(VersionCase):
             self.assertEqual(wire.read_to_end(connection), b"good\n", "nobody had taken it")
         process.stop()
 
+    def test_what_no_process_has_taken_the_next_generation_gets(self):
+        self.write(limits=PATIENT)
+        process = self.start()
+        old = self.plugin()
+        os.unlink(old["staged"])
+        os.kill(old["process"]["pid"], signal.SIGKILL)
+        self.assertTrue(settles(lambda: "is missing" in self.plugin()["process"]["last_end"]))
+        with wire.dial(self.address) as connection:
+            wire.send(connection, bytes([SWAPPED]))
+            self.assertTrue(settles(lambda: self.plugin()["connections"] == 1))
+            self.swap(self.another("next.so"))
+            self.assertEqual(wire.read_to_end(connection), b"good\n")
+        process.stop()
+
     def test_one_whose_loop_is_stuck_is_not_well(self):
         self.write(library=self.directory / "swapped_hang_in_serve.so", limits={"control_timeout": "4s" if SANITIZED else "2s"})
         process = self.start()

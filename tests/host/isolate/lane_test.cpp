@@ -32,6 +32,17 @@ protected:
     loop_.run([this] { lane_.reset(); });
   }
 
+  std::shared_ptr<Lane>
+  make_lane(std::chrono::milliseconds patience, std::chrono::milliseconds stuck_after) {
+    return std::make_shared<Lane>(
+        loop_.owner(),
+        instance_,
+        patience,
+        stuck_after,
+        [this](Lane::Fault fault) { fault_.set_value(fault); },
+        [](Connection& connection) { connection.close(CloseReason::Drained); });
+  }
+
   /// Gives the lane a connection; its other end.
   FileDescriptor arrive(sy_status expected = SY_OK) {
     SocketPair pair;
@@ -89,8 +100,7 @@ protected:
       0ms};
   InstanceServices instance_{services_, {}, "echo", {}};
   std::promise<Lane::Fault> fault_;
-  std::shared_ptr<Lane> lane_ = std::make_shared<Lane>(
-      loop_.owner(), instance_, 1h, 1h, [this](Lane::Fault fault) { fault_.set_value(fault); });
+  std::shared_ptr<Lane> lane_ = make_lane(1h, 1h);
 };
 
 TEST_F(LaneTest, PassesASocketAndKeepsItsPlace) {
@@ -197,7 +207,7 @@ TEST_F(LaneTest, RefusesMoreThanCanWait) {
   for (std::size_t number = 0; number < Lane::kWaitingMax; ++number)
     clients.push_back(arrive());
   static_cast<void>(arrive(SY_BUSY));
-  on_lane([](Lane& lane) { lane.close_waiting(); });
+  on_lane([](Lane& lane) { lane.give_up_waiting(); });
   EXPECT_EQ(loop_.closed(CloseReason::Drained), Lane::kWaitingMax);
 }
 
@@ -218,10 +228,7 @@ TEST_F(LaneTest, TellsOfAProcessThatTakesWhatWasNotPassed) {
 }
 
 TEST_F(LaneTest, TellsOfAProcessThatTakesNothing) {
-  loop_.run([this] {
-    lane_ = std::make_shared<Lane>(
-        loop_.owner(), instance_, 1h, 0ms, [this](Lane::Fault fault) { fault_.set_value(fault); });
-  });
+  loop_.run([this] { lane_ = make_lane(1h, 0ms); });
   const auto process = start_process();
   const auto client = arrive();
   EXPECT_EQ(fault(), Lane::Fault::Stuck);
