@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -58,13 +59,23 @@ std::string outdated(const SwapRecord& record, const PluginConfig& plugin) {
   return refusal_of({plugin.name, version.copy, "the command line"}, plugin);
 }
 
+/// Gives the bytes of `staged` the name `copy` as well, whatever has had it. 0, or errno.
+int link_durably(const std::string& staged, const std::string& copy) {
+  // The bytes before the name: after a loss of power it would be that of an empty file.
+  if (const auto durable = make_durable(staged); !durable) return durable.error().value();
+  const auto next = copy + ".next";
+  ::unlink(next.c_str());
+  const auto done =
+      ::link(staged.c_str(), next.c_str()) == 0 && ::rename(next.c_str(), copy.c_str()) == 0;
+  return done ? 0 : errno;
+}
+
 /// 0, or errno: ENOENT when its generation has left meanwhile.
 int make_copy(const std::string& copy, const std::string& staged, const std::string& signature) {
   if (::mkdir(fs::path{copy}.parent_path().c_str(), 0700) != 0 && errno != EEXIST) return errno;
-  if (::access(copy.c_str(), F_OK) != 0) {
-    // The bytes before the name: an empty file of that name would be taken for the copy for good.
-    if (const auto durable = make_durable(staged); !durable) return durable.error().value();
-    if (::link(staged.c_str(), copy.c_str()) != 0) return errno;
+  // One that is there from before may have been damaged since; it has to do when there is no other.
+  if (std::error_code none; !fs::equivalent(staged, copy, none)) {
+    if (const auto error = link_durably(staged, copy); error != 0 && error != ENOENT) return error;
   }
   if (const auto durable = make_durable(copy); !durable) return durable.error().value();
   if (signature.empty()) return 0;
@@ -263,7 +274,10 @@ OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {
   if (found == records_.end() || found->second.quarantined || !found->second.before)
     return refuse(RefusalCode::NothingToTakeBack, plugin, {});
   const auto version = *found->second.before;
-  if (sha256_of(version.copy).value_or(version.sha256) == version.sha256) return version.copy;
+  const auto gone =
+      !owed_.contains(version.copy) && ::access(version.copy.c_str(), F_OK) != 0 && errno == ENOENT;
+  if (!gone && sha256_of(version.copy).value_or(version.sha256) == version.sha256)
+    return version.copy;
   found->second.before.reset(); // and the copy with it, which would be taken for a sound one
   save();
   return refuse(RefusalCode::KeptChanged, plugin, {version.version, version.source});

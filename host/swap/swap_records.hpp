@@ -74,8 +74,8 @@ public:
   [[nodiscard]] std::string committed(
       const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back);
 
-  /// The copy of the version before the one that is in use. One that is not what it was is
-  /// forgotten.
+  /// The copy of the version before the one that is in use. One that is not what it was, or
+  /// gone, is forgotten.
   [[nodiscard]] OrRefusal<std::string> before(std::string_view plugin);
 
   /// Whether the operator has left that one by a rollback.

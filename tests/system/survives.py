@@ -207,6 +207,26 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_is_not_gone_back_to_when_its_copy_has_gone(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.swap(self.other)
+        (self.directory / f"data/kept/swapped-{before[:16]}.so").unlink()
+        self.assertIn(f"is not what it was; swap to {self.good}", self.ask("plugin", "rollback", "swapped", expected=1))
+        process.stop()
+
+    def test_is_kept_anew_when_it_is_brought_again(self):
+        process = self.start()
+        self.swap(self.other)
+        wanted = self.plugin()["sha256"]
+        self.swap(self.another("third.so"))
+        self.another("fourth.so").replace(self.directory / f"data/kept/swapped-{wanted[:16]}.so")
+        self.swap(self.other)
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], wanted)
+        process.stop()
+
     def test_stays_when_the_file_has_its_bytes_where_no_start_takes_them(self):
         (self.directory / "elsewhere").mkdir()
         other = self.other.rename(self.directory / "elsewhere/other.so")
