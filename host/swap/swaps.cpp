@@ -49,6 +49,17 @@ std::string said(const Instance& generation) {
   return "generation " + std::to_string(generation.generation());
 }
 
+/// How its process has last ended; empty: none has, or it is not isolated.
+std::string last_end(const Instance& generation) {
+  const auto process = generation.isolated();
+  return process ? process->last_end : std::string{};
+}
+
+bool lacks_process(const Instance& generation) {
+  const auto process = generation.isolated();
+  return process && !process->serves;
+}
+
 template <class Unit>
 std::int64_t since(Clock::time_point begin) {
   return std::chrono::duration_cast<Unit>(Clock::now() - begin).count();
@@ -119,6 +130,9 @@ public:
 
   /// `why` of a refusal, or of the wish to take it back.
   void happen(SwapEvent event, const Refusal& why = {});
+
+  /// Before its window is cut short: takes it back if its process has ended since the last look.
+  void look_at_process();
 
 private:
   void step();
@@ -244,6 +258,11 @@ void Swaps::Swap::happen(SwapEvent event, const Refusal& why) {
   }
 }
 
+void Swaps::Swap::look_at_process() {
+  if (phase_ != SwapPhase::Window || last_end(plugin_.serving()).empty()) return;
+  if (const auto well = judge(false); !well) happen(SwapEvent::Refused, well.error());
+}
+
 json::object Swaps::Swap::line_of(std::string_view phase) const {
   return {
       {"phase", phase},
@@ -345,9 +364,11 @@ OrRefusal<void> Swaps::Swap::judge(bool last) {
   const auto number = std::to_string(generation_);
   const auto* event = in_canary() ? "the start of its canary" : "the flip";
   const auto well = fresh.health(); // its process may have ended, and be found so only now
+  // One that serves at all is better than none; the verdict waits for the process behind it.
+  if (well && !in_canary() && lacks_process(*plugin_.warm())) return {};
   const auto time = std::to_string(since<std::chrono::milliseconds>(watched_)) + " ms";
-  if (const auto process = fresh.isolated(); process && !process->last_end.empty())
-    return refuse(ProcessEnded, plugin_.name(), {number, time, event, process->last_end});
+  if (const auto end = last_end(fresh); !end.empty())
+    return refuse(ProcessEnded, plugin_.name(), {number, time, event, end});
   if (!well) {
     hung_ = well.error().code == CallHung;
     return refuse(NotWell, plugin_.name(), {number, time, event, well.error().text});
@@ -500,6 +521,7 @@ std::shared_ptr<Swaps::Swap> Swaps::State::begin(
     std::function<void(const Refusal& why)> failed) {
   if (const auto open = current.find(&plugin); open != current.end()) {
     const auto kept = open->second;
+    kept->look_at_process();
     kept->happen(SwapEvent::Superseded);
   }
   auto begun = std::make_shared<Swap>(*this, plugin, std::move(origin), canary, std::move(failed));
@@ -597,11 +619,9 @@ ControlReply Swaps::take_back(const std::string& name) {
   if (open == s.current.end() ||
       (open->second->phase() != SwapPhase::Window && !open->second->in_canary()))
     return go_back(*plugin);
-  if (const auto* warm = plugin->warm(); warm != nullptr) {
-    if (const auto process = warm->isolated(); process && !process->serves) {
-      const auto number = std::to_string(warm->generation());
-      return failure(refuse(NothingSoundBehind, name, {number, process->last_end}).text);
-    }
+  if (const auto* warm = plugin->warm(); warm != nullptr && lacks_process(*warm)) {
+    const auto number = std::to_string(warm->generation());
+    return failure(refuse(NothingSoundBehind, name, {number, last_end(*warm)}).text);
   }
   const auto kept = open->second;
   const auto taken_back = kept->generation();
@@ -681,6 +701,8 @@ void Swaps::forget(const Generations& plugin) {
 
 void Swaps::end() {
   auto& s = *state_;
+  for (const auto& [plugin, swap] : decltype(s.current){s.current})
+    swap->look_at_process();
   s.wanted.reset();
   while (!s.current.empty()) {
     const auto& [plugin, swap] = *s.current.begin();

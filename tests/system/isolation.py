@@ -308,6 +308,10 @@ class Versions(VersionCase):
         self.assertEqual(process.wait(), 1)
         return process.log
 
+    def kill_and_see_it_back(self):
+        os.kill(self.plugin()["process"]["pid"], signal.SIGKILL)
+        self.assertTrue(settles(lambda: self.plugin()["process"]["restarts"] == 1))
+
     def test_a_swap_is_one_process_after_another(self):
         self.write()
         process = self.start()
@@ -359,7 +363,7 @@ class Versions(VersionCase):
         process.stop()
 
     def test_no_rollback_goes_to_a_process_that_is_not_there(self):
-        self.write(swap={"window": "60s"})
+        self.write(swap={"window": "60s", "health_interval": "60s"})
         process = self.start()
         old = self.plugin()
         self.ask("plugin", "swap", "swapped", self.another("next.so"))
@@ -368,6 +372,24 @@ class Versions(VersionCase):
         self.assertTrue(settles(lambda: "is missing" in self.plugin()["generations"][1]["process"]["last_end"]))
         self.assertIn("the process of generation 1 has ended", self.ask("plugin", "rollback", "swapped", expected=1))
         self.assertEqual(self.says(), b"good\n")
+        self.kill_and_see_it_back()
+        self.ask("plugin", "swap", "swapped", self.directory / "swapped_unwell.so", expected=1)  # which ends the window with a look
+        self.assertEqual((self.plugin()["generation"], self.says()), (2, b"good\n"), "nor does the server's own")
+        process.stop()
+
+    def test_a_window_that_is_cut_short_does_not_forget_the_end_of_a_process(self):
+        self.write(swap={"window": "60s", "health_interval": "60s"})
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.ask("plugin", "swap", "swapped", self.another("next.so"))
+        self.kill_and_see_it_back()
+        self.ask("plugin", "swap", "swapped", self.directory / "swapped_unwell.so", expected=1)
+        self.assertEqual(self.plugin()["sha256"], before)
+        self.ask("plugin", "swap", "swapped", self.directory / "next.so")
+        self.kill_and_see_it_back()
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
     def test_what_is_refused_leaves_the_old_process_serving(self):
