@@ -77,6 +77,11 @@ void Instance::quiesce(const StateSink& sink) {
   renewing_ = false;
   try {
     node_.step_aside();
+  } catch (const std::exception&) { // its connections stay: new ones may not get through
+    renewals_.start(host_, "raft-renewal", 1);
+    throw;
+  }
+  try {
     const auto handed = node_.quiet();
     quiet_ = true;
     close_connections();

@@ -68,6 +68,9 @@ public:
   /// Null when it has ended, of its time perhaps.
   [[nodiscard]] Call* find(CallId id) noexcept;
 
+  /// Whether one of them is a restore.
+  [[nodiscard]] bool restores() const noexcept;
+
   /// A restore or a transfer, during which the core takes no other call; null without any.
   [[nodiscard]] Call* find_exclusive() noexcept;
 

@@ -103,14 +103,15 @@ public:
   // From one version of the plugin to the next. [control], except where it says otherwise
 
   /// Takes no calls any more, lets those that wait end, and hands leadership over, as far as a
-  /// third of an election time-out allows, and half a second. Throws Failure.
+  /// third of an election time-out allows, and half a second. Throws Failure, and nothing has
+  /// changed.
   void step_aside();
 
   /// Lets nothing change any more, and returns once all is durable and the answers that have waited
   /// for that are posted to their loops. Throws Failure.
   [[nodiscard]] HandOver quiet();
 
-  /// Takes no event any more: when step_aside() or quiet() has failed, before go_on().
+  /// Takes no event any more: when quiet() has failed, before go_on().
   void hush();
 
   /// Goes on as before, but that all its requests have failed; the network has none. [home]

@@ -34,6 +34,11 @@ void Node::step_aside() {
     std::unique_lock lock{mutex_};
     if (!core_ || ending_) throw Failure{SY_AGAIN, "the plugin is not active"};
     if (core_->halted()) throw Failure{SY_INTERNAL, disk_error_};
+    // Were another server elected in the pause, this one would be alone with that state.
+    if (calls_.restores()) {
+      throw Failure{
+          SY_BUSY, "a state is being restored: try again once a majority of the servers has it"};
+    }
     refusing_ = true;
     progress_.wait_until(lock, begun + limit / 2, [this] { return calls_.empty(); });
   }

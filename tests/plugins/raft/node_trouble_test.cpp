@@ -469,6 +469,17 @@ TEST_F(RaftTrouble, HandsNothingOverWhileAStateIsOnItsWay) {
   EXPECT_NE(restored.get().status, SY_OK);
 }
 
+TEST_F(RaftTrouble, IsNotReplacedWhileAStateIsOnItsWay) {
+  lead_an_agreeable_one(settings());
+  agreeable.silent = true;
+  const auto restored = begin_call(Call::Restore{file_of("another book"), 100});
+  ASSERT_TRUE(comes([&] { return one.restored().second > 100; }));
+
+  EXPECT_THAT(
+      [&] { node->step_aside(); },
+      testing::ThrowsMessage<Failure>(testing::HasSubstr("is being restored")));
+}
+
 TEST_F(RaftTrouble, HandsOverHoweverManyCallsWait) {
   auto few = settings();
   few.core.calls_max = 1;
