@@ -187,6 +187,7 @@ void Server::let_go() {
 void Server::look_for_successor(Workers::Clock::time_point until) {
   workers_.at(Workers::Clock::now() + kLookInterval, [this, until] {
     if (machine()) return; // it has come to nothing
+    router_.follow();      // raft tells of a new leader only who has a state
     bool found = false;
     static_cast<void>(raft_.state([&](const sy_raft_state& state) { found = state.machine != 0; }));
     if (found) {

@@ -171,15 +171,20 @@ class Catalog(Clustered):
         nodes = {each["Node"].decode() for each in speaker.ask("Catalog.ListNodes", {})["Nodes"]}
         self.assertEqual((nodes, instances("web")), ({leader.name, used.name, "elsewhere"}, {used.name}))
 
-    def passed_to_a_frozen_leader(self, method, request):
+    def passed_to_a_frozen_leader(self, method, request, meanwhile=lambda follower: None):
         members = self.cluster(3)
         leader = self.leader_of(members)
         follower = next(member for member in members if member is not leader)
         speaker = self.speaker(follower)
         until(lambda: speaker.call("KVS.Get", pack({"Key": "any"}))[0] == "", "a connection to the leader")
         freeze(leader.server.pid)
-        begin = time.monotonic()
-        outcome = speaker.call(method, pack(request))
+        sent = lambda: follower.server.metrics()["switchyard_netrpc_client_calls_total"]  # noqa: E731
+        begin, before = time.monotonic(), sent()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            waits = pool.submit(speaker.call, method, pack(request))
+            until(lambda: waits.done() or sent() > before, "it is on its way")
+            meanwhile(follower)
+            outcome = waits.result()
         self.assertLess(time.monotonic() - begin, 12)  # when the session would be given up
         return outcome
 
@@ -189,6 +194,13 @@ class Catalog(Clustered):
 
     def test_writes_do_not_either_nor_go_to_the_next(self):
         error, _ = self.passed_to_a_frozen_leader("KVS.Apply", {"Op": "set", "DirEnt": {"Key": "any"}})
+        self.assertEqual(error, "rpc error making call: leadership lost while committing log")
+
+    def test_nor_do_those_of_a_version_that_was_replaced(self):
+        def swap(follower):
+            command("plugin", "swap", "catalog", "--socket", follower.server.socket)
+
+        error, _ = self.passed_to_a_frozen_leader("KVS.Apply", {"Op": "set", "DirEnt": {"Key": "any"}}, swap)
         self.assertEqual(error, "rpc error making call: leadership lost while committing log")
 
     def test_nor_does_a_backup(self):

@@ -210,7 +210,7 @@ void Router::cancel(const sy_netrpc_call* call) {
 
 void Router::follow() {
   const auto leader = other_leader();
-  if (leader.empty() && !leadership_.leader().here) return;
+  if (leader.empty() && !leadership_.leader().here && !leadership_.ready()) return;
   const std::lock_guard lock{mutex_};
   const auto client = client_.lease();
   if (!client) return;
