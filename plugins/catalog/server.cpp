@@ -27,6 +27,10 @@ namespace {
 // How long raft may take to answer what it was given before.
 constexpr std::chrono::seconds kAnswersLimit{5};
 
+// For raft's answer to what no client waits for. The host waits for no such thing before it stops a
+// version that was replaced, whose code would have to stay. The command may still be committed.
+constexpr std::chrono::seconds kOwnLimit = kAnswersLimit - std::chrono::seconds{1};
+
 // How long those who wait for something new are answered while nobody serves: the next version
 // answers the others, and swap.pause is not used up by them.
 constexpr std::chrono::milliseconds kAnsweredInHandOver{300};
@@ -280,7 +284,7 @@ void Server::begin_to_lead() {
       if (!leadership_.ready()) observers_.lead(false); // it was lost meanwhile
     });
   };
-  const auto status = raft_.verify(config_.rpc_hold_timeout, done);
+  const auto status = raft_.verify(kOwnLimit, done);
   if (status != SY_OK) done({status, 0, {}, {}});
 }
 
@@ -422,8 +426,7 @@ void Server::expire(const std::string& session) {
       session_timers_.restart(session, kAgain);
     }
   };
-  const auto status =
-      raft_.propose(command(CommandType::Session, request), config_.apply_timeout, done);
+  const auto status = raft_.propose(command(CommandType::Session, request), kOwnLimit, done);
   if (status != SY_OK) done({status, 0, {}, {}});
 }
 
@@ -455,8 +458,8 @@ bool is_newer(std::span<const std::byte> command) {
 
 /// Nobody waits for it: when it comes to nothing there will be others.
 void Server::propose(std::vector<std::byte> command) {
-  static_cast<void>(raft_.propose(
-      command, config_.apply_timeout, [token = outstanding_.begin()](const RaftOutcome&) {}));
+  static_cast<void>(
+      raft_.propose(command, kOwnLimit, [token = outstanding_.begin()](const RaftOutcome&) {}));
 }
 
 sy_status Server::propose(

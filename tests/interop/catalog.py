@@ -4,6 +4,7 @@
 import concurrent.futures
 import contextlib
 import json
+import os
 import pathlib
 import random
 import signal
@@ -13,6 +14,7 @@ import sys
 import tempfile
 import time
 import unittest
+import unittest.mock
 import uuid
 
 from catalog_nodes import CLIENT, LIMIT, SOAK, Clustered  # first: it says where the others are
@@ -61,6 +63,20 @@ class Catalog(Clustered):
         self.assertGreater(seen["ops"], CALLERS * SWAPS, seen)
         for error in seen.get("error_samples", ()):
             self.assertRegex(error, "leadership lost|the replicated log is not available")
+
+    def test_a_version_leaves_although_nothing_is_committed(self):
+        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
+            (member,) = self.cluster(1)
+        until(member.serves, "a leader")
+        self.ask(member, "Catalog.Register", {"Node": "n1", "Address": "127.0.0.1"})
+        os.mkfifo(pathlib.Path(member.plugins["raft"]["config"]["data_dir"], "still"))
+        proposed = lambda: member.server.metrics()["switchyard_raft_proposals_total"]  # noqa: E731
+        before = proposed()
+        self.ask(member, "Coordinate.Update", {"Node": "n1", "Coord": {"Vec": [0.0] * 8, "Error": 1.5, "Height": 1e-5}})
+        until(lambda: proposed() > before, "the catalog has proposed it, for nobody")
+        command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        ended = member.server.wait_for_line(r"plugin.catalog: (unloaded generation=1|retained)")
+        self.assertEqual(ended[1], "unloaded generation=1")
 
     def test_a_state_that_could_not_be_opened_again_is_not_closed(self):
         (member,) = self.cluster(1)
