@@ -87,8 +87,10 @@ void ClientPool::dialled(
     server.session->start(waiting);
   } else {
     pool.forget(server);
+    // These would tell the caller that the method may have run.
+    const bool doubtful = status == SY_CANCELLED || status == SY_TIMED_OUT || status == SY_CLOSED;
     while (!waiting.empty())
-      waiting.front().finish(status == SY_CANCELLED ? SY_REFUSED : status); // by a drain: not sent
+      waiting.front().finish(doubtful ? SY_REFUSED : status);
   }
   loop.call_ended();
 }

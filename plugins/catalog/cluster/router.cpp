@@ -188,7 +188,7 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
     return call.fail(std::string{kHop}.append("the leader's answer did not come in time"));
   const bool no_leader = text.find(kNoLeader) != std::string_view::npos;
   if (status == SY_OK && text.empty()) return call.reply(view(reply));
-  const bool not_sent = status == SY_REFUSED; // nobody listens there, or netrpc drains
+  const bool not_sent = status == SY_REFUSED; // nobody was reached, or netrpc drains
   if (no_leader || not_sent || (status != SY_OK && forward->terms.read)) {
     // A blocking query may have been held in another election, minutes ago.
     if (now - forward->sent > self.hold_ && now - call.first_forwarded() < forward->terms.patience)

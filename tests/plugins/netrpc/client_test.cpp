@@ -216,8 +216,8 @@ TEST_F(NetrpcClient, TellsEveryCallerThatADialFailedAndDialsAgain) {
   call(asked[1]);
   settle();
   dials.failed(dial, SY_TIMED_OUT);
-  EXPECT_EQ(asked[0].outcome().status, SY_TIMED_OUT);
-  EXPECT_EQ(asked[1].outcome().status, SY_TIMED_OUT);
+  EXPECT_EQ(asked[0].outcome().status, SY_REFUSED) << "it was not sent";
+  EXPECT_EQ(asked[1].outcome().status, SY_REFUSED);
   call(asked[2]);
   reach_ourselves();
   EXPECT_EQ(asked[2].outcome().status, SY_OK);
