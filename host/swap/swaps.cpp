@@ -138,6 +138,7 @@ private:
   void step();
   OrRefusal<void> perform();
   OrRefusal<void> flip();
+  void look(bool last);
   OrRefusal<void> judge(bool last);
   [[nodiscard]] json::object line_of(std::string_view phase) const;
   void passed_one(SwapPhase phase);
@@ -174,6 +175,7 @@ private:
   bool on_trial_ = false;   ///< in the records
   bool has_window_ = false; ///< else it is recorded as committed from the flip on
   bool hung_ = false;       ///< the new one does not return from health()
+  std::string verdict_;     ///< against the new one, that could not be carried out
   net::steady_timer timer_{*swaps_.around.context};
 };
 
@@ -259,8 +261,7 @@ void Swaps::Swap::happen(SwapEvent event, const Refusal& why) {
 }
 
 void Swaps::Swap::look_at_process() {
-  if (phase_ != SwapPhase::Window || last_end(plugin_.serving()).empty()) return;
-  if (const auto well = judge(false); !well) happen(SwapEvent::Refused, well.error());
+  if (phase_ == SwapPhase::Window && !last_end(plugin_.serving()).empty()) look(false);
 }
 
 json::object Swaps::Swap::line_of(std::string_view phase) const {
@@ -350,12 +351,24 @@ void Swaps::Swap::watch(Clock::time_point over, Clock::duration interval) {
                         boost::system::error_code cancelled) {
     if (cancelled || self->phase_ != phase) return;
     const auto last = Clock::now() >= over;
-    if (const auto well = self->judge(last); !well)
-      return self->happen(SwapEvent::Refused, well.error());
+    self->look(last);
+    if (self->phase_ != phase) return;
     if (last) return self->happen(SwapEvent::Done);
     if (self->in_canary()) self->report_canary();
     self->watch(over, interval);
   });
+}
+
+/// Takes the new one back if it is not well; but any that serves is better than one that cannot.
+void Swaps::Swap::look(bool last) {
+  const auto well = judge(last);
+  if (well) return;
+  if (in_canary() || hung_ || !lacks_process(*plugin_.warm()))
+    return happen(SwapEvent::Refused, well.error());
+  auto verdict = well.error().text + "; it is not taken back, for " + said(*plugin_.warm()) +
+                 " has no process";
+  if (verdict_.empty()) swaps_.around.services.log.write(plugin_.name(), SY_LOG_ERROR, verdict);
+  verdict_ = std::move(verdict);
 }
 
 /// Whether the new one is well, by what it says and by what becomes of its loops and connections.
@@ -364,8 +377,6 @@ OrRefusal<void> Swaps::Swap::judge(bool last) {
   const auto number = std::to_string(generation_);
   const auto* event = in_canary() ? "the start of its canary" : "the flip";
   const auto well = fresh.health(); // its process may have ended, and be found so only now
-  // One that serves at all is better than none; the verdict waits for the process behind it.
-  if (well && !in_canary() && lacks_process(*plugin_.warm())) return {};
   const auto time = std::to_string(since<std::chrono::milliseconds>(watched_)) + " ms";
   if (const auto end = last_end(fresh); !end.empty())
     return refuse(ProcessEnded, plugin_.name(), {number, time, event, end});
@@ -440,7 +451,7 @@ void Swaps::Swap::end(const Refusal& why) {
       {"result", passed(phase_)},
       {"generation", generation_},
       {"version", version_},
-      {"why", why.text}};
+      {"why", bad || verdict_.empty() ? why.text : verdict_}};
   if (bad && on_trial_ && why.code != TakenBack)
     swaps_.undone[&plugin_] = {generation_, plugin_.serving().generation()};
   for (const auto& leaving : plugin_.leaving()) { // one that was given up does not depart

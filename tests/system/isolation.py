@@ -375,6 +375,7 @@ class Versions(VersionCase):
         self.kill_and_see_it_back()
         self.ask("plugin", "swap", "swapped", self.directory / "swapped_unwell.so", expected=1)  # which ends the window with a look
         self.assertEqual((self.plugin()["generation"], self.says()), (2, b"good\n"), "nor does the server's own")
+        process.wait_for_line(r"the process of generation 2 had ended .*; it is not taken back, for generation 1 has no process")
         process.stop()
 
     def test_a_window_that_is_cut_short_does_not_forget_the_end_of_a_process(self):
