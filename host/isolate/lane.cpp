@@ -196,6 +196,7 @@ void Lane::ended(const PassedEnded& ended) {
     const auto carried = carried_.find(ended.id);
     if (carried == carried_.end()) return;
     carried->second->theirs = {};
+    if (failed) static_cast<Connection*>(carried->second->pump->outward.to)->tls()->forgo_goodbye();
     // What the plugin has written before still goes to the wire, as long as the client takes it.
     // The end of that counts an error.
     const auto reason = failed                                 ? CloseReason::Internal

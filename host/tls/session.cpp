@@ -109,6 +109,10 @@ void TlsSession::say_goodbye() noexcept {
   ERR_clear_error();
 }
 
+void TlsSession::forgo_goodbye() noexcept {
+  SSL_set_quiet_shutdown(ssl_.get(), 1);
+}
+
 void TlsSession::forget_socket() noexcept {
   BIO_set_fd(SSL_get_rbio(ssl_.get()), -1, BIO_NOCLOSE); // one BIO reads and writes
 }

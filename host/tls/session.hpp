@@ -47,6 +47,9 @@ public:
   /// Says close_notify once, as far as the socket takes it.
   void say_goodbye() noexcept;
 
+  /// From now on say_goodbye() says nothing: what was written is not all there should have been.
+  void forgo_goodbye() noexcept;
+
   /// Its socket was closed and the number may be another's soon: what needs one fails from now on.
   void forget_socket() noexcept;
 

@@ -5,6 +5,7 @@ import ctypes
 import json
 import os
 import pathlib
+import resource
 import shutil
 import signal
 import ssl
@@ -203,6 +204,13 @@ class Ends(unittest.TestCase):
                 with wire.handshake(wire.dial(server.address), strict) as connection:
                     exchange(connection, b"hello", bytes([STREAM]))
                     connection.unwrap()
+                resource.prlimit(process_of(server), resource.RLIMIT_NOFILE, (4, 4))
+                with wire.handshake(wire.dial(server.address), strict) as connection:
+                    connection.suppress_ragged_eofs = False
+                    wire.send(connection, bytes([STREAM]))
+                    with self.assertRaisesRegex(ssl.SSLError, "EOF", msg="nor of one that has failed over there"):
+                        connection.recv(1)
+                os.kill(process_of(server), signal.SIGKILL)  # a sanitizer could not look for leaks
 
     def test_it_comes_back_when_certificates_have_moved(self):
         with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
