@@ -52,7 +52,7 @@ Lane::Lane(
     std::chrono::milliseconds patience,
     std::chrono::milliseconds stuck_after,
     std::function<void(Fault)> fault,
-    std::function<void(Connection&)> give_anew)
+    std::function<bool(Connection&)> give_anew)
     : owner_{owner},
       services_{services},
       patience_{patience},
@@ -103,8 +103,9 @@ void Lane::cut(CloseReason reason) {
 }
 
 void Lane::give_up_waiting() {
-  for (const auto& waiting : std::exchange(waiting_, {}))
-    give_anew_(*waiting.connection);
+  for (const auto& waiting : std::exchange(waiting_, {})) {
+    if (!give_anew_(*waiting.connection)) waiting.connection->close(CloseReason::Drained);
+  }
   patience_over_.cancel();
 }
 
@@ -220,11 +221,13 @@ void Lane::refuse(Connection& connection) {
   connection.close(CloseReason::Refused);
 }
 
-/// Closes those that have waited for too long, and comes back for the next one.
+/// Gives up those that have waited for too long, and comes back for the next one.
 void Lane::expire() {
   while (!waiting_.empty() && waiting_.front().until <= Loop::Clock::now()) {
-    refuse(*waiting_.front().connection);
+    auto& connection = *waiting_.front().connection;
     waiting_.pop_front();
+    count_error(services_, connection.id());
+    if (!give_anew_(connection)) connection.close(CloseReason::Refused);
   }
   if (waiting_.empty()) return;
   patience_over_.expires_at(waiting_.front().until);

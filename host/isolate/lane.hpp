@@ -46,7 +46,7 @@ public:
       std::chrono::milliseconds patience,
       std::chrono::milliseconds stuck_after,
       std::function<void(Fault)> fault,
-      std::function<void(Connection&)> give_anew);
+      std::function<bool(Connection&)> give_anew);
 
   /// A process is there, at the other end of `channel`: those that wait go first.
   void open(Channel channel);
@@ -107,7 +107,7 @@ private:
   const std::chrono::milliseconds patience_;
   const std::chrono::milliseconds stuck_after_;
   const std::function<void(Fault)> fault_;
-  const std::function<void(Connection&)> give_anew_;
+  const std::function<bool(Connection&)> give_anew_;
   std::optional<Channel> channel_;       ///< none: no process
   std::unique_ptr<Descriptor> readable_; ///< the same socket, for the reactor
   std::uint64_t opened_ = 0;             ///< counts the processes

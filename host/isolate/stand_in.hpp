@@ -14,9 +14,9 @@ namespace switchyard::host {
 struct IsolationSurroundings {
   const Config& config; ///< limits and tls are read when a process is started. Control thread.
   std::vector<ConnectionOwner*> loops; ///< in the order of their indexes
-  /// Takes a client's connection of which no byte was read, on its loop, from a generation that
-  /// leaves: for the one that serves now, if there is one.
-  std::function<void(Connection&)> give_anew;
+  /// Takes a client's connection of which no byte was read, on its loop, for the generation that
+  /// serves now. False: that is no other than has it.
+  std::function<bool(Connection&)> give_anew;
   std::string program = "/proc/self/exe";
 };
 

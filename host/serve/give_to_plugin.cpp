@@ -28,6 +28,16 @@ Taken serve_descriptor(Connection& connection, std::uint32_t protocol, const Ser
   return {};
 }
 
+Taken give_to(const Destination& destination, Connection& connection, std::int32_t tag) {
+  const auto& [plugin, index] = destination;
+  auto place = take_place(plugin.services());
+  if (!place) return CloseReason::Drained;
+  // Its name lives in the manifest, which lives as long as a connection of the plugin.
+  const auto& protocol = plugin.manifest()->protocols[index].name;
+  connection.route_to(std::move(place), protocol, tag);
+  return serve_protocol(connection, index, plugin.served());
+}
+
 void serve_trial(
     LoopStages& loop, FileDescriptor socket, std::uint32_t index, const ServedCode& plugin) {
   auto place = take_own_place(plugin.services);
@@ -63,20 +73,17 @@ Taken serve_protocol(Connection& connection, std::uint32_t protocol, const Serve
 
 Taken give_to_plugin(
     Connection& connection, const Route& route, std::int32_t tag, const Dispatch& dispatch) {
-  const auto [plugin, index] = dispatch.next(route);
-  auto place = take_place(plugin.services());
-  if (!place) return CloseReason::Drained;
-  // Its name lives in the manifest, which lives as long as a connection of the plugin.
-  const auto& protocol = plugin.manifest()->protocols[index].name;
-  connection.route_to(std::move(place), protocol, tag);
-  return serve_protocol(connection, index, plugin.served());
+  return give_to(dispatch.next(route), connection, tag);
 }
 
-void give_anew(Connection& connection, const Dispatch& dispatch) {
+bool give_anew(Connection& connection, const Dispatch& dispatch) {
   const auto* route = dispatch.routes.by_protocol(connection.protocol());
-  if (route == nullptr || is_trial(connection.id())) return connection.close(CloseReason::Drained);
-  const auto taken = give_to_plugin(connection, *route, connection.tag(), dispatch);
+  if (route == nullptr || is_trial(connection.id())) return false;
+  const auto& serving = *dispatch.plugins[route->plugin];
+  if (connection.is_of(serving.services())) return false;
+  const auto taken = give_to({serving, route->index}, connection, connection.tag());
   if (!taken) connection.close(taken.error());
+  return true;
 }
 
 void give_trial(

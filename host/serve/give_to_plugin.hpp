@@ -23,9 +23,9 @@ serve_protocol(Connection& connection, std::uint32_t protocol, const ServedCode&
 [[nodiscard]] boost::system::result<void, CloseReason> give_to_plugin(
     Connection& connection, const Route& route, std::int32_t tag, const Dispatch& dispatch);
 
-/// Takes `connection` from a generation that drains and has not read from it, for whoever has its
-/// protocol in `dispatch`. It is closed when that is nobody else.
-void give_anew(Connection& connection, const Dispatch& dispatch);
+/// Takes `connection` from a generation that has not read from it, for the one that serves its
+/// protocol in `dispatch`; never a canary. False, and nothing has happened, when that is no other.
+[[nodiscard]] bool give_anew(Connection& connection, const Dispatch& dispatch);
 
 /// Gives `socket`, one end of a pair, to `plugin` as a connection of its `protocol`-th protocol, on
 /// `loop`, which may not have routes to it yet. It is in no count. Any thread; the plugin is not

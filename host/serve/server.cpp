@@ -160,13 +160,14 @@ std::vector<std::string> Server::start() {
   std::vector<ConnectionOwner*> owners;
   for (const auto& stages : loops_)
     owners.push_back(&stages->connections);
+  const auto anew = [this](Connection& connection) {
+    return give_anew(connection, dispatch_.current());
+  };
   plugins_.emplace(
       config_,
       services_,
       loop_services(loop_service_, loops_),
-      make_isolate({config_, std::move(owners), [this](Connection& connection) {
-                      give_anew(connection, dispatch_.current());
-                    }}));
+      make_isolate({config_, std::move(owners), anew}));
   const auto refusals = plugins_->start();
   for (const auto& refusal : refusals)
     problems.push_back(refusal.text);

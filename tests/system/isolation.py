@@ -320,6 +320,19 @@ class Versions(VersionCase):
         os.kill(self.plugin()["process"]["pid"], signal.SIGKILL)
         self.assertTrue(settles(lambda: self.plugin()["process"]["restarts"] == 1))
 
+    def swap_while_one_waits(self):
+        process = self.start()
+        old = self.plugin()
+        os.unlink(old["staged"])
+        os.kill(old["process"]["pid"], signal.SIGKILL)
+        self.assertTrue(settles(lambda: "is missing" in self.plugin()["process"]["last_end"]))
+        with wire.dial(self.address) as connection:
+            wire.send(connection, bytes([SWAPPED]))
+            self.assertTrue(settles(lambda: self.plugin()["connections"] == 1))
+            self.ask("plugin", "swap", "swapped", self.another("next.so"))
+            self.assertEqual(wire.read_to_end(connection), b"good\n")
+        process.stop()
+
     def test_a_swap_is_one_process_after_another(self):
         self.write()
         process = self.start()
@@ -464,17 +477,11 @@ class Versions(VersionCase):
 
     def test_what_no_process_has_taken_the_next_generation_gets(self):
         self.write(limits=PATIENT)
-        process = self.start()
-        old = self.plugin()
-        os.unlink(old["staged"])
-        os.kill(old["process"]["pid"], signal.SIGKILL)
-        self.assertTrue(settles(lambda: "is missing" in self.plugin()["process"]["last_end"]))
-        with wire.dial(self.address) as connection:
-            wire.send(connection, bytes([SWAPPED]))
-            self.assertTrue(settles(lambda: self.plugin()["connections"] == 1))
-            self.swap(self.another("next.so"))
-            self.assertEqual(wire.read_to_end(connection), b"good\n")
-        process.stop()
+        self.swap_while_one_waits()
+
+    def test_also_when_the_one_without_a_process_stays_warm(self):
+        self.write(limits={"restart_wait": "15s" if SANITIZED else "5s"}, swap={"window": "60s"})
+        self.swap_while_one_waits()
 
     def test_one_whose_loop_is_stuck_is_not_well(self):
         self.write(library=self.directory / "swapped_hang_in_serve.so", limits={"control_timeout": "4s" if SANITIZED else "2s"})

@@ -40,7 +40,7 @@ protected:
         patience,
         stuck_after,
         [this](Lane::Fault fault) { fault_.set_value(fault); },
-        [](Connection& connection) { connection.close(CloseReason::Drained); });
+        [](Connection&) { return false; });
   }
 
   /// Gives the lane a connection; its other end.
