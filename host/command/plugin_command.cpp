@@ -15,8 +15,9 @@ plugin_command(const Target& target, const std::string& command, const std::stri
   if (dot == std::string::npos || dot == 0 || dot + 1 == command.size())
     return misused("a plugin's command is two words with a dot, not \"" + command + '"');
   // Their own words ask before they do what cannot be undone.
-  if (const auto word = command.substr(0, dot); word == "plugin" || word == "cluster")
-    return misused(command + " is the server's own, for \"switchyard " + word + '"');
+  const auto word = command.substr(0, dot);
+  if (word == "plugin" || word == "cluster" || word == "peering")
+    return misused(command + " is for \"switchyard " + word + '"');
 
   boost::system::error_code malformed;
   auto parsed = boost::json::parse(arguments, malformed);
