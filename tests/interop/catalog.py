@@ -197,11 +197,11 @@ class Catalog(Clustered):
         sent = lambda: follower.server.metrics()["switchyard_netrpc_client_calls_total"]  # noqa: E731
         begin, before = time.monotonic(), sent()
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            waits = pool.submit(speaker.call, method, pack(request))
+            waits = pool.submit(lambda: (speaker.call(method, pack(request)), time.monotonic()))
             until(lambda: waits.done() or sent() > before, "it is on its way")
             meanwhile(follower)
-            outcome = waits.result()
-        self.assertLess(time.monotonic() - begin, 12)  # when the session would be given up
+            outcome, end = waits.result()
+        self.assertLess(end - begin, 12)  # when the session would be given up
         return outcome
 
     def test_reads_do_not_wait_for_a_frozen_leader(self):
