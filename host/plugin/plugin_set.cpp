@@ -381,6 +381,10 @@ const std::vector<std::unique_ptr<Generations>>& PluginSet::parting() const noex
   return state_->parting;
 }
 
+const std::vector<std::unique_ptr<Generations>>& PluginSet::joining() const noexcept {
+  return state_->joining;
+}
+
 void PluginSet::sweep() {
   std::erase_if(state_->parting, [](const auto& plugin) {
     bool gone = true;

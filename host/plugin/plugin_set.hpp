@@ -70,6 +70,9 @@ public:
   /// Plugins that a configuration had and that have not gone yet.
   [[nodiscard]] const std::vector<std::unique_ptr<Generations>>& parting() const noexcept;
 
+  /// Those that a reload has begun to add.
+  [[nodiscard]] const std::vector<std::unique_ptr<Generations>>& joining() const noexcept;
+
   /// Forgets those of parting() that have gone.
   void sweep();
 

@@ -3,10 +3,10 @@
 #include <host/swap/flip.hpp>
 #include <host/swap/real_time.hpp>
 #include <host/swap/swap_records.hpp>
-#include <host/swap/users.hpp>
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -15,34 +15,59 @@ namespace {
 
 using enum RefusalCode;
 
-/// Keeps the consumers that want to let go of a provider first from its interfaces, while it lives.
+/// A generation that wants to let go of an interface before another provider gets its calls.
+struct Edge {
+  const Instance* user;
+  std::string interface;
+};
+
+/// Not only of those that serve: a reload has others at work beside them. One that drains keeps
+/// no provider.
+std::vector<Edge> edges_to_drain(const Generations& provider, const PluginSet& plugins) {
+  std::vector<Edge> edges;
+  const auto* provided = provider.serving().manifest();
+  if (provided == nullptr) return edges;
+  const auto collect = [&](const Instance& user) {
+    if (user.state() < PluginState::Started || user.state() >= PluginState::Draining) return;
+    for (const auto& required : user.manifest()->requires_) {
+      if (required.on_swap == OnSwap::DrainFirst && provides(*provided, required.interface))
+        edges.push_back({&user, required.interface});
+    }
+  };
+  for (const auto* some : {&plugins.plugins(), &plugins.joining()}) {
+    for (const auto& plugin : *some) {
+      if (plugin.get() != &provider) plugin->each(collect);
+    }
+  }
+  return edges;
+}
+
+/// Keeps those users from the interfaces of `provider`, while it lives.
 class EdgesHeld {
 public:
-  EdgesHeld(Interfaces& interfaces, std::vector<InterfaceUser> users)
-      : interfaces_{interfaces}, users_{std::move(users)} {}
+  EdgesHeld(const SwapSurroundings& around, const Generations& provider)
+      : interfaces_{around.services.interfaces}, edges_{edges_to_drain(provider, around.plugins)} {}
 
   ~EdgesHeld() {
     for (std::size_t at = 0; at < held_; ++at)
-      interfaces_.release_hold(owner(users_[at]), users_[at].interface);
+      interfaces_.release_hold(&edges_[at].user->services(), edges_[at].interface);
   }
 
   EdgesHeld(const EdgesHeld&) = delete;
   EdgesHeld& operator=(const EdgesHeld&) = delete;
 
   /// The next one that does not let go until `deadline`; null when all others have.
-  [[nodiscard]] const InterfaceUser* hold(Interfaces::Clock::time_point deadline) {
-    while (held_ < users_.size()) {
-      const auto& user = users_[held_++];
-      if (!interfaces_.hold(owner(user), user.interface, deadline)) return &user;
+  [[nodiscard]] const Edge* hold(Interfaces::Clock::time_point deadline) {
+    while (held_ < edges_.size()) {
+      const auto& edge = edges_[held_++];
+      if (!interfaces_.hold(&edge.user->services(), edge.interface, deadline)) return &edge;
     }
     return nullptr;
   }
 
 private:
-  static const void* owner(const InterfaceUser& user) { return &user.plugin->serving().services(); }
-
   Interfaces& interfaces_;
-  const std::vector<InterfaceUser> users_;
+  const std::vector<Edge> edges_;
   std::size_t held_ = 0;
 };
 
@@ -81,10 +106,10 @@ OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin
   const auto serves = before.state() == PluginState::Serving;
   const auto replaces = plugin.in_use();
 
-  EdgesHeld edges{around.services.interfaces, users_of(plugin, around.plugins, OnSwap::DrainFirst)};
+  EdgesHeld edges{around, plugin};
   const auto deadline = Interfaces::Clock::now() + around.config.limits.control_timeout;
-  if (const auto* user = edges.hold(deadline)) {
-    return refuse(NotDrainedFirst, plugin.name(), {user->interface, user->plugin->name()});
+  if (const auto* edge = edges.hold(deadline)) {
+    return refuse(NotDrainedFirst, plugin.name(), {edge->interface, edge->user->name()});
   }
 
   if (replaces) {
@@ -103,7 +128,7 @@ OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin
 }
 
 void change_hands_back(const SwapSurroundings& around, Generations& plugin) {
-  EdgesHeld edges{around.services.interfaces, users_of(plugin, around.plugins, OnSwap::DrainFirst)};
+  EdgesHeld edges{around, plugin};
   // One that does not let go may hang in the very generation that is to leave.
   const auto deadline = Interfaces::Clock::now() + around.config.limits.control_timeout;
   while (edges.hold(deadline) != nullptr) {

@@ -12,6 +12,9 @@
 #include <tests/host/broken_plugins/yard.hpp>
 #include <tests/host/swap/run_until.hpp>
 
+#include <functional>
+#include <thread>
+
 namespace switchyard::host {
 namespace {
 
@@ -65,6 +68,7 @@ protected:
         },
         [this](const Config&, const RouteTable&)
             -> boost::system::result<ReloadSurroundings::Follow, std::vector<std::string>> {
+          before_flip();
           if (!cannot_bind.empty()) return std::vector{cannot_bind};
           return ReloadSurroundings::Follow{[this] { return stuck; }};
         },
@@ -92,6 +96,7 @@ protected:
   std::optional<PluginSet> set;
   std::optional<Swaps> swaps;
   std::optional<Reloads> reloads;
+  std::function<void()> before_flip = [] {};
   std::vector<std::string> said;
   std::string cannot_bind;
   std::optional<std::string> stuck;
@@ -105,6 +110,27 @@ TEST_F(Reloading, DoesWithUsersOfAProviderWhatTheirManifestsSay) {
   run_until(*context, [&] { return generation("again") == 2; });
   EXPECT_EQ(generation("first"), 1U);
   EXPECT_TRUE(plugin("first").serving().health()) << "it reaches its clock again";
+}
+
+TEST_F(Reloading, WaitsForAUserThatComesWithItAndWantsToLetGoFirst) {
+  start({{"clock", "clock"}});
+  write({{"clock", "clock", Pin::Yes}, {"first", "alarm_drain_first"}});
+  std::jthread user;
+  before_flip = [&] {
+    auto* handle = yard.services.interfaces.open(
+        &set->joining().at(0)->serving().services(), "first", "test.clock/1");
+    sy_lease held{};
+    ASSERT_EQ(Interfaces::acquire(handle, &held), SY_OK);
+    user = std::jthread{[handle, held]() mutable { // until it is kept away, or led elsewhere
+      sy_lease next{};
+      while (Interfaces::acquire(handle, &next) == SY_OK && next.provider == held.provider)
+        Interfaces::release(&next);
+      EXPECT_EQ(next.provider, nullptr);
+      Interfaces::release(&next);
+      Interfaces::release(&held);
+    }};
+  };
+  EXPECT_EQ(reload(), "");
 }
 
 TEST_F(Reloading, RefusesByNameWhatASwapWould) {
