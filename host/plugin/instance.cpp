@@ -499,6 +499,10 @@ void Instance::reclaim_leases() {
   static_cast<void>(state_->interfaces->publish()); // its place was kept
 }
 
+void Instance::give_no_leases() {
+  state_->interfaces->suspend();
+}
+
 void Instance::stand_aside() noexcept {
   BOOST_ASSERT(state_->state == PluginState::Serving || state_->state == PluginState::Quiesced);
   state_->services->serves = false;

@@ -164,6 +164,10 @@ public:
   /// Leases lead to a Serving one again, after another plugin has published the same interfaces.
   void reclaim_leases();
 
+  /// After stand_aside(): new leases find nobody for the interfaces that the other does not
+  /// provide.
+  void give_no_leases();
+
   /// Serving → Warm: another generation has published. A Quiesced one stays that.
   void stand_aside() noexcept;
 

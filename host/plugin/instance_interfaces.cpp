@@ -66,6 +66,11 @@ OrRefusal<void> InstanceInterfaces::publish() {
   return {};
 }
 
+void InstanceInterfaces::suspend() {
+  for (const auto& each : given_)
+    owner_.shared.interfaces.suspend(each.id, plugin_.instance());
+}
+
 OrRefusal<void> InstanceInterfaces::take_registrations(const InstanceInterfaces* before) {
   auto* const journal = &owner_.shared.journal;
   const void* const giver = before == nullptr ? nullptr : &before->owner_;

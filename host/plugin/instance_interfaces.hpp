@@ -33,6 +33,9 @@ public:
   /// From now on leases lead to it. On failure some may do so already.
   [[nodiscard]] OrRefusal<void> publish();
 
+  /// No new lease leads to it, also where nobody has taken its place; until publish().
+  void suspend();
+
   /// Exchanges what it has registered with others for what `before` has, in one step of each of
   /// them; null: for nothing. On failure nothing has changed.
   [[nodiscard]] OrRefusal<void> take_registrations(const InstanceInterfaces* before);

@@ -122,6 +122,12 @@ std::vector<std::string> Interfaces::publish(
   return {};
 }
 
+void Interfaces::suspend(std::string_view id, const void* provider) {
+  const std::lock_guard lock{state_->quiescence.mutex};
+  auto& current = state_->slot(id).current;
+  if (current != nullptr && current.load()->instance == provider) current = nullptr;
+}
+
 bool Interfaces::knows(std::string_view id, const void* provider) const {
   const std::lock_guard lock{state_->quiescence.mutex};
   return std::ranges::count(state_->slot(id).providers, provider, &Provider::instance) != 0;

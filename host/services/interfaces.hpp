@@ -17,8 +17,8 @@ namespace switchyard::host {
 
 /// Who provides which interface, and who holds a lease on it now. A consumer's handle outlives its
 /// provider. While a provider is replaced there are two: new leases lead to one of them, those that
-/// are out stay with theirs. open and close: control thread; publish, revoke and hold: main
-/// thread; acquire and release: any thread.
+/// are out stay with theirs. open and close: control thread; publish, suspend, revoke and
+/// hold: main thread; acquire and release: any thread.
 class Interfaces {
 public:
   using Clock = std::chrono::steady_clock;
@@ -38,6 +38,9 @@ public:
       void* provider,
       Clock::time_point deadline,
       std::uint32_t minor = 0);
+
+  /// If leases on `id` lead to `provider`, acquire() says SY_REVOKED until one is published again.
+  void suspend(std::string_view id, const void* provider);
 
   /// Whether `provider` has been published for `id`, and not been revoked.
   [[nodiscard]] bool knows(std::string_view id, const void* provider) const;

@@ -88,6 +88,8 @@ switch_over(const SwapSurroundings& around, Generations& plugin) {
   const RealTime unpreempted;
   const auto begun = steady_clock::now();
   if (auto changed = change_hands(around, plugin); !changed) return changed.error();
+  // Not so in a reload, in which another plugin may be about to provide what this one drops.
+  if (auto* before = plugin.warm()) before->give_no_leases();
   around.plugins.reroute();
   around.switch_routes();
   return std::chrono::duration_cast<std::chrono::microseconds>(steady_clock::now() - begun);
@@ -135,6 +137,7 @@ void change_hands_back(const SwapSurroundings& around, Generations& plugin) {
   }
   plugin.warm()->take_registrations_back(plugin.serving()); // its keys were kept
   static_cast<void>(plugin.warm()->publish());              // and its place
+  plugin.serving().give_no_leases();
   plugin.demote();
 }
 

@@ -91,8 +91,10 @@ struct Swaps::State {
       PluginOrigin origin,
       std::optional<CanaryTerms> canary,
       std::function<void(const Refusal& why)> failed);
-  void
-  restart_users(const Generations& provider, const std::function<void(const Refusal&)>& failed);
+  void restart_users(
+      const Generations& provider,
+      const Instance* before,
+      const std::function<void(const Refusal&)>& failed);
   void depart(Generations& plugin, Instance& generation);
   void note_forced(const Generations& plugin, const Instance& generation);
   [[nodiscard]] json::object with_warning(json::object answer) const;
@@ -336,7 +338,7 @@ void Swaps::Swap::open_window() {
   }
   if (known) answer["warnings"] = json::array{*known};
   reply_.end(swaps_.with_warning(std::move(answer)));
-  swaps_.restart_users(plugin_, [self = weak_from_this()](const Refusal& why) {
+  swaps_.restart_users(plugin_, plugin_.warm(), [self = weak_from_this()](const Refusal& why) {
     if (const auto open = self.lock()) open->happen(SwapEvent::Refused, why);
   });
   if (phase_ != SwapPhase::Window) return;
@@ -417,7 +419,8 @@ void Swaps::Swap::flip_back() {
   auto& unwanted = plugin_.serving();
   const auto followed = host::flip_back(swaps_.around, plugin_);
   if (!keeps(unwanted, followed)) swaps_.depart(plugin_, unwanted);
-  swaps_.restart_users(plugin_, [](const Refusal&) {}); // `plugin why` of the user says it
+  swaps_.restart_users(
+      plugin_, &unwanted, [](const Refusal&) {}); // `plugin why` of the user says it
 }
 
 /// Leaves the code of `unwanted` in memory if it cannot be seen out. True when it has.
@@ -541,12 +544,14 @@ std::shared_ptr<Swaps::Swap> Swaps::State::begin(
   return begun;
 }
 
-/// Puts a new generation, of the same file, in the place of each user that wants it so. `failed` is
-/// told of one for which that did not work.
+/// Puts a new generation, of the same file, in the place of each user that wants it so, also if it
+/// has used only the generation `before`. `failed` is told of one for which that did not work.
 void Swaps::State::restart_users(
-    const Generations& provider, const std::function<void(const Refusal&)>& failed) {
+    const Generations& provider,
+    const Instance* before,
+    const std::function<void(const Refusal&)>& failed) {
   std::vector<const Generations*> begun;
-  for (const auto& user : users_of(provider, around.plugins, OnSwap::Restart)) {
+  for (const auto& user : users_of(provider, around.plugins, OnSwap::Restart, before)) {
     if (std::ranges::find(begun, user.plugin) != begun.end()) continue;
     begun.push_back(user.plugin);
     if (const auto open = current.find(user.plugin); open != current.end()) {
@@ -700,7 +705,7 @@ void Swaps::hold(bool held) noexcept {
 }
 
 void Swaps::restart_users(const Generations& provider) {
-  state_->restart_users(provider, [this, &provider](const Refusal& why) {
+  state_->restart_users(provider, nullptr, [this, &provider](const Refusal& why) {
     state_->around.services.log.write(provider.name(), SY_LOG_ERROR, why.text);
   });
 }

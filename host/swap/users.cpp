@@ -4,24 +4,34 @@
 #include <algorithm>
 
 namespace switchyard::host {
+namespace {
 
-std::vector<InterfaceUser> users_of(const Generations& provider, const PluginSet& plugins) {
-  const auto* provided = provider.serving().manifest();
+std::vector<InterfaceUser>
+users_of_either(const Generations& provider, const Instance* before, const PluginSet& plugins) {
+  const auto has = [](const Instance* generation, const std::string& interface) {
+    const auto* manifest = generation == nullptr ? nullptr : generation->manifest();
+    return manifest != nullptr && provides(*manifest, interface);
+  };
   std::vector<InterfaceUser> found;
-  if (provided == nullptr) return found;
   for (const auto& plugin : plugins.plugins()) {
     if (plugin.get() == &provider || !plugin->in_use()) continue;
     for (const auto& required : plugin->serving().manifest()->requires_) {
-      if (!provides(*provided, required.interface)) continue;
-      found.push_back({plugin.get(), required.interface, required.optional, required.on_swap});
+      if (has(&provider.serving(), required.interface) || has(before, required.interface))
+        found.push_back({plugin.get(), required.interface, required.optional, required.on_swap});
     }
   }
   return found;
 }
 
-std::vector<InterfaceUser>
-users_of(const Generations& provider, const PluginSet& plugins, OnSwap on_swap) {
-  auto users = users_of(provider, plugins);
+} // namespace
+
+std::vector<InterfaceUser> users_of(const Generations& provider, const PluginSet& plugins) {
+  return users_of_either(provider, nullptr, plugins);
+}
+
+std::vector<InterfaceUser> users_of(
+    const Generations& provider, const PluginSet& plugins, OnSwap on_swap, const Instance* before) {
+  auto users = users_of_either(provider, before, plugins);
   std::erase_if(users, [on_swap](const auto& user) { return user.on_swap != on_swap; });
   return users;
 }

@@ -8,6 +8,7 @@
 namespace switchyard::host {
 
 class Generations;
+class Instance;
 class PluginSet;
 
 /// A plugin that uses an interface of another.
@@ -22,8 +23,11 @@ struct InterfaceUser {
 [[nodiscard]] std::vector<InterfaceUser>
 users_of(const Generations& provider, const PluginSet& plugins);
 
-/// Those of them that want `on_swap`.
-[[nodiscard]] std::vector<InterfaceUser>
-users_of(const Generations& provider, const PluginSet& plugins, OnSwap on_swap);
+/// Those of them that want `on_swap`; with them those of `before`, which has served until now.
+[[nodiscard]] std::vector<InterfaceUser> users_of(
+    const Generations& provider,
+    const PluginSet& plugins,
+    OnSwap on_swap,
+    const Instance* before = nullptr);
 
 } // namespace switchyard::host

@@ -321,7 +321,7 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 
 /* Says what its clock says, so that a test sees whether it reaches its provider. */
 static sy_status health(sy_instance* instance, sy_error* error) {
-#if defined(REQUIRES)
+#if defined(REQUIRES) && !defined(WELL_ALONE)
   sy_lease lease;
   const sy_status status = instance->interfaces->acquire(instance->clock, &lease);
   if (status != SY_OK) return failure(error, status, "no clock");

@@ -232,6 +232,44 @@ TEST_F(Swapping, LeavesAProviderWhoseUserIsPinnedAndWouldBeRestarted) {
       AllOf(HasSubstr("restarted with it: plugin bell: "), HasSubstr("wants it pinned")));
 }
 
+TEST_F(Swapping, TakesAnInterfaceAwayWithTheFlipAndRestartsItsUsers) {
+  yard.config.swap.window = 1h;
+  start({"clock", "alarm_optional_restart"});
+  auto* handle = yard.services.interfaces.open(this, "test", "test.clock/1");
+  const auto provided = [&] {
+    sy_lease lease{};
+    const auto status = Interfaces::acquire(handle, &lease);
+    Interfaces::release(&lease);
+    return status == SY_OK;
+  };
+  const auto restarted_as = [&](std::uint32_t generation) {
+    auto& user = plugin("alarm_optional_restart");
+    run_until(*context, [&] {
+      return user.serving().generation() == generation && user.leaving().empty();
+    });
+  };
+  const auto without = yard.put("one");
+
+  EXPECT_EQ(answer(swaps->swap("clock", without)), "");
+  EXPECT_FALSE(provided()) << "the one that has it is warm";
+  restarted_as(2);
+  EXPECT_EQ(answer(swaps->take_back("clock")), "");
+  EXPECT_TRUE(provided());
+  restarted_as(3);
+}
+
+TEST_F(Swapping, LeadsNoLeaseToAVersionThatWasTakenBack) {
+  yard.config.swap.window = 1h;
+  start({"one"});
+  EXPECT_EQ(answer(swaps->swap("one", yard.put("clock"))), "");
+  ASSERT_TRUE(swaps->take_back("one").ended()); // and has not stopped yet
+  sy_lease lease{};
+  EXPECT_EQ(
+      Interfaces::acquire(yard.services.interfaces.open(this, "test", "test.clock/1"), &lease),
+      SY_REVOKED);
+  Interfaces::release(&lease);
+}
+
 TEST_F(Swapping, LetsNobodyComeToNeedWhatMayBeTakenBack) {
   yard.config.swap.window = 1h;
   start({"one", "two"});
