@@ -44,6 +44,10 @@ Passed describe(const Connection& connection, std::uint32_t protocol) {
       .local = info.local};
 }
 
+void forgo_goodbye(const sy_pump& pump) {
+  static_cast<Connection*>(pump.outward.to)->tls()->forgo_goodbye();
+}
+
 } // namespace
 
 Lane::Lane(
@@ -107,6 +111,15 @@ void Lane::give_up_waiting() {
     if (!give_anew_(*waiting.connection)) waiting.connection->close(CloseReason::Drained);
   }
   patience_over_.cancel();
+}
+
+void Lane::cut_carried() {
+  if (channel_ && hear() == Channel::Heard::Fault) fault_(Fault::Nonsense);
+  for (auto& [id, carried] : std::exchange(carried_, {})) {
+    forgo_goodbye(*carried->pump);
+    sy_pump_stop(carried->pump, SY_CLOSE_DRAINED);
+  }
+  if (const auto told = std::exchange(carried_out_, nullptr)) told();
 }
 
 void Lane::close() {
@@ -197,7 +210,7 @@ void Lane::ended(const PassedEnded& ended) {
     const auto carried = carried_.find(ended.id);
     if (carried == carried_.end()) return;
     carried->second->theirs = {};
-    if (failed) static_cast<Connection*>(carried->second->pump->outward.to)->tls()->forgo_goodbye();
+    if (failed) forgo_goodbye(*carried->second->pump);
     // What the plugin has written before still goes to the wire, as long as the client takes it.
     // The end of that counts an error.
     const auto reason = failed                                 ? CloseReason::Internal

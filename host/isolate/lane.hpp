@@ -64,6 +64,9 @@ public:
   /// Those that wait are given anew: no process of this generation comes for them.
   void give_up_waiting();
 
+  /// Cuts what is still on its way to the wire: the time for a drain is over.
+  void cut_carried();
+
   /// Ends what is left, for good.
   void close();
 

@@ -350,6 +350,7 @@ Answer StandIn::carry_out(const Call& call, Clock::time_point until) {
   }
   auto answer = exchange(call, until);
   if (call.function == Function::Activate && answer.status == SY_OK) serve_now();
+  if (call.function == Function::AbortAll) on_each_lane([](Lane& lane) { lane.cut_carried(); });
   return answer;
 }
 

@@ -258,6 +258,22 @@ class Ends(unittest.TestCase):
             server.wait_for_line("plugin.echo: well again")
             self.assertEqual((echo(server.address, STREAM), process_of(server)), (b"", pid))
 
+    def test_a_drain_cuts_a_client_under_tls_that_does_not_read(self):
+        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
+            authority = Authority(pathlib.Path(scratch) / "ca")
+            certificate, key = authority.issue("server")
+            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
+            limits = {"drain_timeout": "1s", "control_timeout": "5m"}  # the second is not waited for
+            with Server(tls=tls, plugins=ECHO, limits=limits, swap={"window": "0s"}) as server:
+                with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
+                    exchange(connection, b"hello", bytes([STREAM]))
+                    connection.settimeout(0.5)
+                    with self.assertRaises(TimeoutError):  # all buffers are full
+                        while True:
+                            connection.sendall(LARGE)
+                    command("plugin", "swap", "echo", "--socket", server.socket)
+                    self.assertTrue(settles(lambda: len(plugin(server)["generations"]) == 1))
+
     def test_one_that_a_debugger_holds_is_not_waited_for(self):
         with Server(plugins=ECHO, limits=PATIENT) as server:
             pid = process_of(server)
