@@ -49,7 +49,11 @@ struct Waiting {
     auto* const object = problem ? nullptr : parsed.if_object();
     auto told = object == nullptr ? failure("the plugin has given an answer that is no object")
                                   : std::move(*object);
-    if (status != SY_OK && !told.contains("error")) told = failure("the plugin says no reason");
+    const auto* const reason = told.if_contains("error");
+    if (status != SY_OK && (reason == nullptr || !reason->is_string()))
+      told = failure("the plugin says no reason");
+    if (told.contains("phase")) // it would be taken for a line before the answer
+      told = failure("the plugin has answered with the key \"phase\", which no answer may have");
     self->post(
         [reply = self->reply, told = std::move(told)]() mutable { reply.end(std::move(told)); });
   }

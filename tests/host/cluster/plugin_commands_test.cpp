@@ -49,5 +49,31 @@ TEST(PluginCommands, AreAnsweredOnceWhateverThePluginDoes) {
   }
 }
 
+TEST(PluginCommands, PassNoAnswerThatWouldBeTakenForAnother) {
+  struct Case {
+    sy_status status;
+    std::string answer;
+    std::string heard;
+  } cases[] = {
+      {SY_INVALID, R"({"error":{"code":7}})", "the plugin says no reason"},
+      {SY_OK, R"({"phase":"compacting"})", "which no answer may have"},
+  };
+
+  const auto answers =
+      [](void* provider, sy_string, sy_control_done done, void* context) -> sy_status {
+    const auto& told = *static_cast<const Case*>(provider);
+    done(context, told.status, {told.answer.data(), told.answer.size()});
+    return SY_OK;
+  };
+  const sy_commands table{sizeof(sy_commands), 0, answers};
+  for (auto& each : cases) {
+    Interfaces interfaces;
+    ASSERT_TRUE(interfaces.publish("switchyard.test.commands/1", &table, &each, {}).empty());
+    const PluginCommands commands{interfaces, [](const std::function<void()>& run) { run(); }};
+    const auto lines = commands.answer("test.do", {{"command", "test.do"}}).fetch();
+    EXPECT_TRUE(lines.at(0).at("error").as_string().ends_with(each.heard)) << each.answer;
+  }
+}
+
 } // namespace
 } // namespace switchyard::host
