@@ -29,11 +29,13 @@ public:
 
   /// Talks until there is nothing more to say, over a GrpcCall or a GrpcStream that outlives the
   /// talk. Once. co_await: how it ended.
-  /// `opening`, if any, is said first.
+  /// At the side that dials `opening` is said first, and `hang_up` ends a send that stands still.
   template <class Wire>
-  [[nodiscard]] Task<peerstream::Exchange::End>
-  talk(Wire& wire, std::optional<peerstream::Message> opening = {}) {
-    if constexpr (requires { wire.cancel(); }) hang_up_ = [&wire] { wire.cancel(); };
+  [[nodiscard]] Task<peerstream::Exchange::End> talk(
+      Wire& wire,
+      std::optional<peerstream::Message> opening = {},
+      std::function<void()> hang_up = {}) {
+    hang_up_ = std::move(hang_up);
     if constexpr (requires { wire.cancelled(); }) cancelled_ = [&wire] { return wire.cancelled(); };
     server_.background().start(listen(shared_from_this(), wire));
     server_.background().start(follow(shared_from_this()));

@@ -153,7 +153,9 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   open.mutable_remote()->set_datacenter(server_.config().datacenter);
   const auto session = std::make_shared<Session>(server_, peering);
   sessions_.enter(peering.id(), session);
-  const auto how = co_await session->talk(stream, std::move(message));
+  // Not a cancel, which waits behind what the socket does not take.
+  const std::function<void()> hang_up = [&channel] { channel.close(); };
+  const auto how = co_await session->talk(stream, std::move(message), hang_up);
   const auto code = how.status.code();
   heard = session->status().has_lastreceive();
   co_await ended(peering.id(), *session, how);
@@ -161,9 +163,9 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   // replace.
   const auto refused = !heard && code == peerstream::kUnknown;
   if (!refused) stream.cancel();
-  const auto limit =
-      server_.worker().at(Workers::Clock::now() + kStatusLimit, [weak = std::weak_ptr{shared}] {
-        if (const auto still = weak.lock()) still->cancel();
+  const auto limit = server_.worker().at(
+      Workers::Clock::now() + kStatusLimit, [weak = std::weak_ptr{shared}, hang_up] {
+        if (!weak.expired()) hang_up();
       });
   const auto end = co_await stream.ended();
   co_await server_.worker().turn();
