@@ -24,12 +24,15 @@
 namespace switchyard::catalog {
 namespace {
 
-// How long raft may take to answer what it was given before.
+// How long those who wait for something new are answered when it leaves.
 constexpr std::chrono::seconds kAnswersLimit{5};
+
+// How long raft may take to answer what it was given before; the host waits for 10 s.
+constexpr std::chrono::seconds kRaftAnswersLimit{9};
 
 // For raft's answer to what no client waits for. The host waits for no such thing before it stops a
 // version that was replaced, whose code would have to stay. The command may still be committed.
-constexpr std::chrono::seconds kOwnLimit = kAnswersLimit - std::chrono::seconds{1};
+constexpr std::chrono::seconds kOwnLimit{4};
 
 // How long those who wait for something new are answered while nobody serves: the next version
 // answers the others, and swap.pause is not used up by them.
@@ -213,7 +216,7 @@ void Server::close() {
   name_worker_.end();
   workers_.end();
   // A command that another version has taken over is answered once that has applied it.
-  const bool answered = outstanding_.wait(kAnswersLimit);
+  const bool answered = outstanding_.wait(kRaftAnswersLimit);
   router_.cancel_all(); // what raft has not taken is held
   const bool open = machine() != nullptr;
   let_go();

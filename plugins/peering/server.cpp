@@ -10,7 +10,9 @@
 namespace switchyard::peering {
 namespace {
 
-constexpr std::chrono::seconds kApplyTimeout{30};
+// A version that was replaced waits for its commands in stop(), as does the catalog's: both have to
+// within limits.control_timeout, or their code stays.
+constexpr std::chrono::seconds kApplyTimeout{8};
 constexpr std::size_t kTogether = 64; // commands on their way at once
 
 /// Waits for an answer that comes on any thread, perhaps from inside of `begin`, and goes on on the
