@@ -74,6 +74,13 @@ std::string Server::leader() const {
   return address;
 }
 
+bool Server::elected() const {
+  bool elected = false;
+  static_cast<void>(
+      raft_.state([&](const sy_raft_state& state) { elected = state.role == SY_RAFT_LEADER; }));
+  return elected;
+}
+
 GrpcStatus Server::refuse(std::string_view text) const {
   return status_of(peerstream::not_leading(std::string{text}, leader()));
 }

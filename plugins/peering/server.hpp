@@ -59,6 +59,9 @@ public:
   /// Whether this server leads, with all that was committed before in its state. Any thread.
   [[nodiscard]] bool leads() const noexcept { return leads_; }
 
+  /// Whether raft says so, which is before that. Any thread.
+  [[nodiscard]] bool elected() const;
+
   /// Any thread.
   void lead(bool leads) noexcept { leads_ = leads; }
 
