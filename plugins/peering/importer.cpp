@@ -195,6 +195,7 @@ Task<Outcome> Importer::apply_addresses(std::string content) {
 /// Writes the record of the peering, if `change` makes its roots or addresses others.
 Task<Outcome> Importer::amend(std::function<void(messages::Peering&)> change) {
   const auto turn = co_await server_.rewrite();
+  if (server_.leaves()) co_return Outcome{SY_AGAIN, "this version of the plugin goes"};
   const auto before = server_.records().peering(id_);
   if (!before) co_return Outcome{SY_INVALID, "there is no such peering"};
   if (before->peerid() != remote_id_)
