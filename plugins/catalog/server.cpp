@@ -27,8 +27,8 @@ namespace {
 // How long those who wait for something new are answered when it leaves.
 constexpr std::chrono::seconds kAnswersLimit{5};
 
-// How long raft may take to answer what it was given before; the host waits for 10 s.
-constexpr std::chrono::seconds kRaftAnswersLimit{9};
+// For that, and for raft to answer what it was given before; the host waits for 10 s.
+constexpr std::chrono::seconds kCloseLimit{9};
 
 // For raft's answer to what no client waits for. The host waits for no such thing before it stops a
 // version that was replaced, whose code would have to stay. The command may still be committed.
@@ -207,6 +207,7 @@ void Server::look_for_successor(Workers::Clock::time_point until) {
 }
 
 void Server::close() {
+  const auto until = Workers::Clock::now() + kCloseLimit;
   closing_ = true;
   router_.cancel_all();
   answer_who_waits();
@@ -216,7 +217,7 @@ void Server::close() {
   name_worker_.end();
   workers_.end();
   // A command that another version has taken over is answered once that has applied it.
-  const bool answered = outstanding_.wait(kRaftAnswersLimit);
+  const bool answered = outstanding_.wait(until - Workers::Clock::now());
   router_.cancel_all(); // what raft has not taken is held
   const bool open = machine() != nullptr;
   let_go();
