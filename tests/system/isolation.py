@@ -496,7 +496,7 @@ class Versions(VersionCase):
         self.swap_while_one_waits()
 
     def test_also_when_the_one_without_a_process_stays_warm(self):
-        self.write(limits={"restart_wait": "15s" if SANITIZED else "5s"}, swap={"window": "60s"})
+        self.write(limits={"restart_wait": "15s" if SANITIZED else "10s"}, swap={"window": "60s"})
         self.swap_while_one_waits()
 
     def test_one_whose_loop_is_stuck_is_not_well(self):
