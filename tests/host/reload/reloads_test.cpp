@@ -10,6 +10,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <tests/host/broken_plugins/yard.hpp>
+#include <tests/host/swap/lease_holder.hpp>
 #include <tests/host/swap/run_until.hpp>
 
 #include <functional>
@@ -119,16 +120,7 @@ TEST_F(Reloading, WaitsForAUserThatComesWithItAndWantsToLetGoFirst) {
   before_flip = [&] {
     auto* handle = yard.services.interfaces.open(
         &set->joining().at(0)->serving().services(), "first", "test.clock/1");
-    sy_lease held{};
-    ASSERT_EQ(Interfaces::acquire(handle, &held), SY_OK);
-    user = std::jthread{[handle, held]() mutable { // until it is kept away, or led elsewhere
-      sy_lease next{};
-      while (Interfaces::acquire(handle, &next) == SY_OK && next.provider == held.provider)
-        Interfaces::release(&next);
-      EXPECT_EQ(next.provider, nullptr);
-      Interfaces::release(&next);
-      Interfaces::release(&held);
-    }};
+    user = hold_until_kept_away(handle);
   };
   EXPECT_EQ(reload(), "");
 }

@@ -9,6 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <tests/host/broken_plugins/yard.hpp>
+#include <tests/host/swap/lease_holder.hpp>
 #include <tests/host/swap/policy.hpp>
 #include <tests/host/swap/run_until.hpp>
 
@@ -317,16 +318,7 @@ TEST_F(Swapping, WaitsInARollbackTooForWhoWantsToLetGoFirst) {
   EXPECT_EQ(answer(swaps->swap("clock", "")), "");
   auto* handle = yard.services.interfaces.open(
       &plugin("alarm_drain_first").serving().services(), "alarm_drain_first", "test.clock/1");
-  sy_lease held{};
-  ASSERT_EQ(Interfaces::acquire(handle, &held), SY_OK);
-  std::jthread user{[&] { // until it is kept away, or led elsewhere
-    sy_lease next{};
-    while (Interfaces::acquire(handle, &next) == SY_OK && next.provider == held.provider)
-      Interfaces::release(&next);
-    EXPECT_EQ(next.provider, nullptr);
-    Interfaces::release(&next);
-    Interfaces::release(&held);
-  }};
+  const auto user = hold_until_kept_away(handle);
   EXPECT_EQ(answer(swaps->take_back("clock")), "");
 }
 
