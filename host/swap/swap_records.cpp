@@ -278,7 +278,7 @@ OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {
       !owed_.contains(version.copy) && ::access(version.copy.c_str(), F_OK) != 0 && errno == ENOENT;
   if (!gone && sha256_of(version.copy).value_or(version.sha256) == version.sha256)
     return version.copy;
-  found->second.before.reset(); // and the copy with it, which would be taken for a sound one
+  found->second.before.reset();
   save();
   return refuse(RefusalCode::KeptChanged, plugin, {version.version, version.source});
 }
