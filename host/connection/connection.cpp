@@ -445,8 +445,10 @@ sy_status Connection::detach(sy_descriptor& descriptor) {
 }
 
 void Connection::take_back(const sy_descriptor& descriptor) {
-  owner_.hangups().forget(id_);
-  ::close(descriptor.descriptor);
+  slot_ = owner_.hangups().remove(id_);
+  boost::system::error_code error;
+  descriptor_.assign(descriptor.descriptor, error);
+  if (error) ::close(descriptor.descriptor);
   closed_ = false;
   owner_.live().push_back(*this);
   intrusive_ptr_add_ref(this);

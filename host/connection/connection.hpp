@@ -69,7 +69,8 @@ public:
   void describe(sy_connection_info& info) const;
   sy_status detach(sy_descriptor& descriptor);
 
-  /// Undoes detach() when nobody has taken the descriptor, and closes it. What is left is close().
+  /// Undoes detach() when nobody has taken the descriptor; it has no place with a plugin then.
+  /// Where the kernel cannot watch the socket again that is closed, and every operation fails.
   void take_back(const sy_descriptor& descriptor);
 
   /// What a connection has with the process that it came to.

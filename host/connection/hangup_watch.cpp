@@ -45,6 +45,15 @@ bool HangupWatch::add(
   return true;
 }
 
+ConnectionLimit::Slot HangupWatch::remove(std::uint64_t id) {
+  auto& held = watched_.at(id);
+  // A close would leave it in the set, as the socket stays open, and a second add() would fail.
+  ::epoll_ctl(set_, EPOLL_CTL_DEL, held.duplicate, nullptr);
+  auto slot = std::move(held.slot);
+  forget(id);
+  return slot;
+}
+
 bool HangupWatch::forget(std::uint64_t id) {
   const auto held = watched_.extract(id);
   if (held.empty()) return false;

@@ -35,9 +35,8 @@ public:
   [[nodiscard]] bool
   add(std::uint64_t id, int socket, ConnectionLimit::Slot& slot, PluginPlace& place);
 
-  /// Watches connection `id` no more, and counts nothing: it ends elsewhere. False when it was not
-  /// watched.
-  bool forget(std::uint64_t id);
+  /// Undoes add(), but for the place: the plugin has not taken connection `id`.
+  [[nodiscard]] ConnectionLimit::Slot remove(std::uint64_t id);
 
   [[nodiscard]] std::size_t open() const noexcept { return watched_.size(); }
 
@@ -52,6 +51,8 @@ private:
   using Timer = boost::asio::
       basic_waitable_timer<Loop::Clock, boost::asio::wait_traits<Loop::Clock>, Loop::Executor>;
 
+  /// False when it was not watched.
+  bool forget(std::uint64_t id);
   void wait();
   void rest();
   /// Whether any had ended.

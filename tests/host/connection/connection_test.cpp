@@ -312,6 +312,24 @@ TEST_F(ConnectionTest, IsKnownByItsHangUpOnceDetached) {
   EXPECT_EQ(fixture.owner().counters().open(), 0U);
 }
 
+TEST_F(ConnectionTest, GoesOnAfterItsDescriptorWasNotTaken) {
+  ASSERT_EQ(::write(peer, "x", 1), 1);
+  run([&] {
+    const Connection::Ptr kept{connection};
+    for (int offer = 0; offer < 2; ++offer) {
+      sy_descriptor descriptor{};
+      descriptor.struct_size = sizeof descriptor;
+      ASSERT_EQ(connection->detach(descriptor), SY_OK);
+      connection->take_back(descriptor);
+    }
+    char byte = 0;
+    std::size_t transferred = 0;
+    EXPECT_EQ(connection->try_read(&byte, 1, transferred), SY_OK);
+    EXPECT_EQ(byte, 'x');
+    connection->close(CloseReason::Finished);
+  });
+}
+
 TEST_F(ConnectionTest, EndsByAReasonWhenNobodyTakesTheDescriptor) {
   run([&] {
     const Connection::Ptr kept{connection};
