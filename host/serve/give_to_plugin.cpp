@@ -13,6 +13,13 @@ namespace {
 
 using Taken = boost::system::result<void, CloseReason>;
 
+/// Why `code` has not taken `connection`. To say SY_CANCELLED is the duty of one that has quiesced.
+CloseReason refusal(const ServedCode& code, const Connection& connection, sy_status status) {
+  if (status == SY_CANCELLED && code.manifest.exclusive) return CloseReason::Drained;
+  count_error(code.services, connection.id());
+  return CloseReason::Refused;
+}
+
 /// The descriptor form: once it is taken the connection is known by its hang-up alone.
 Taken serve_descriptor(Connection& connection, std::uint32_t protocol, const ServedCode& code) {
   const BoundaryCrossed crossed{"serve_descriptor()", code.services.plugin.c_str()};
@@ -20,12 +27,11 @@ Taken serve_descriptor(Connection& connection, std::uint32_t protocol, const Ser
   sy_descriptor descriptor{};
   descriptor.struct_size = sizeof descriptor;
   if (connection.detach(descriptor) != SY_OK) return CloseReason::AtCapacity;
-  if (code.api.serve_descriptor(code.instance, protocol, &descriptor) != SY_OK) {
-    count_error(code.services, connection.id());
-    connection.take_back(descriptor);
-    return CloseReason::Refused;
-  }
-  return {};
+  const auto status = code.api.serve_descriptor(code.instance, protocol, &descriptor);
+  if (status == SY_OK) return {};
+  const auto reason = refusal(code, connection, status);
+  connection.take_back(descriptor);
+  return reason;
 }
 
 Taken give_to(const Destination& destination, Connection& connection, std::int32_t tag) {
@@ -63,17 +69,38 @@ Taken serve_protocol(Connection& connection, std::uint32_t protocol, const Serve
       code.api.serve_descriptor != nullptr) // an isolated one gets the descriptor elsewhere
     return serve_descriptor(connection, protocol, code);
   const BoundaryCrossed crossed{"serve()", code.services.plugin.c_str()};
-  if (code.api.serve(code.instance, protocol, &connection) != SY_OK) {
-    count_error(code.services, connection.id());
-    connection.leave_plugin();
-    return CloseReason::Refused;
-  }
-  return {};
+  const auto status = code.api.serve(code.instance, protocol, &connection);
+  if (status == SY_OK) return {};
+  const auto reason = refusal(code, connection, status);
+  connection.leave_plugin();
+  return reason;
 }
 
 Taken give_to_plugin(
-    Connection& connection, const Route& route, std::int32_t tag, const Dispatch& dispatch) {
-  return give_to(dispatch.next(route), connection, tag);
+    LoopStages& loop,
+    Connection& connection,
+    const Route& route,
+    std::int32_t tag,
+    const Dispatch& dispatch) {
+  const auto destination = dispatch.next(route);
+  // The hand-over may begin or end during the call; give_held() comes after this turn in any case.
+  const auto& handing_over = destination.generation.services().handing_over;
+  const bool before = handing_over;
+  const auto taken = give_to(destination, connection, tag);
+  if (taken || taken.error() != CloseReason::Drained || !(before || handing_over)) return taken;
+  loop.held.push_back(&connection);
+  return {};
+}
+
+void give_held(LoopStages& loop) {
+  for (auto* connection : std::exchange(loop.held, {})) {
+    const auto& dispatch = loop.dispatch->current();
+    const auto* route = dispatch.routes.by_protocol(connection->protocol());
+    const auto taken = route == nullptr
+                           ? Taken{CloseReason::UnknownProtocol}
+                           : give_to_plugin(loop, *connection, *route, connection->tag(), dispatch);
+    if (!taken) connection->close(taken.error());
+  }
 }
 
 bool give_anew(Connection& connection, const Dispatch& dispatch) {

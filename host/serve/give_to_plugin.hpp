@@ -19,9 +19,18 @@ namespace switchyard::host {
 serve_protocol(Connection& connection, std::uint32_t protocol, const ServedCode& code);
 
 /// Gives `connection` to the plugin that `route` of `dispatch` leads to, as serve_protocol()
-/// does; from then on it needs neither of the two. `tag` as sy_connection_info has it.
+/// does; from then on it needs neither of the two. `tag` as sy_connection_info has it. One that an
+/// exclusive plugin refuses because it is being handed over is held by `loop`, until give_held().
 [[nodiscard]] boost::system::result<void, CloseReason> give_to_plugin(
-    Connection& connection, const Route& route, std::int32_t tag, const Dispatch& dispatch);
+    LoopStages& loop,
+    Connection& connection,
+    const Route& route,
+    std::int32_t tag,
+    const Dispatch& dispatch);
+
+/// Gives the connections that `loop` holds to whoever serves their protocols now, or closes them.
+/// On that loop, after every hand-over.
+void give_held(LoopStages& loop);
 
 /// Takes `connection` from a generation that has not read from it, for the one that serves its
 /// protocol in `dispatch`; never a canary. False, and nothing has happened, when that is no other.

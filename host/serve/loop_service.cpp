@@ -1,5 +1,6 @@
 #include <host/crash/boundary.hpp>
 #include <host/serve/dial_service.hpp>
+#include <host/serve/give_to_plugin.hpp>
 #include <host/serve/loop_service.hpp>
 #include <host/serve/succession_service.hpp>
 #include <host/services/instance_services.hpp>
@@ -147,6 +148,11 @@ void begin_turns(InstanceServices& owner) {
   }
 }
 
+void give_all_held(InstanceServices& owner) {
+  for (const auto& loop : loops_of(&owner.host))
+    boost::asio::post(loop->loop.executor(), [&stages = *loop] { give_held(stages); });
+}
+
 } // namespace
 
 sy_loops make_loop_service(std::uint32_t count) noexcept {
@@ -163,6 +169,7 @@ LoopServices loop_services(const sy_loops& service, Loops& loops) noexcept {
       &end_connections<&ConnectionOwner::free_those_of>,
       &end_connections<&ConnectionOwner::sever_those_of>,
       &begin_turns,
+      &give_all_held,
       &kSuccessionService};
 }
 

@@ -101,9 +101,9 @@ find_own_route(Connection& connection, const LoopStages& loop, const Beginning& 
 }
 
 /// From the first byte to the plugin. The result is the reason to close it, or nothing when a
-/// plugin has it now.
+/// plugin has it now, or will when its hand-over ends.
 net::awaitable<boost::system::result<void, CloseReason>>
-open(Connection& connection, const LoopStages& loop, Beginning begun) {
+open(Connection& connection, LoopStages& loop, Beginning begun) {
   const auto route = begun.config->listeners[begun.listener].protocol.empty()
                          ? co_await find_route(connection, loop, begun)
                          : co_await find_own_route(connection, loop, begun);
@@ -112,7 +112,7 @@ open(Connection& connection, const LoopStages& loop, Beginning begun) {
   if (!route) co_return route.error();
   connection.leave_opening();
   // Nothing else has run on this loop since the route was found: its dispatch is still there.
-  co_return give_to_plugin(connection, *route->route, route->tag, *route->dispatch);
+  co_return give_to_plugin(loop, connection, *route->route, route->tag, *route->dispatch);
 }
 
 } // namespace

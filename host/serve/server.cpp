@@ -283,6 +283,7 @@ std::optional<std::string> Server::follow(Prepared prepared) {
     loop.config = now.config;
     loop.tls = now.tls;
     loop.listener_names = names;
+    give_held(loop);
     if (now.config == before) return;
     loop.openings.set_limit(now.config->limits.handshake_timeout);
     loop.loop.set_spin(now.config->limits.spin);

@@ -42,7 +42,8 @@ struct LoopStages {
   ConnectionOwner connections;
   OpeningDeadlines openings;
   Resolver resolver;
-  std::vector<Dial*> dials;                         ///< of all plugins, in no order
+  std::vector<Connection*> held; ///< routed to a plugin that is being handed over, as they came
+  std::vector<Dial*> dials;      ///< of all plugins, in no order
   std::vector<std::shared_ptr<Acceptor>> acceptors; ///< parallel to config->listeners
   std::vector<std::string_view> listener_names; ///< the same; the texts live as long as the loop
   std::shared_ptr<const TlsContexts> tls; ///< replaced, on the loop, when certificates are reloaded

@@ -125,6 +125,11 @@ void InstanceServices::sever_connections() noexcept {
   if (loops.sever_connections != nullptr) loops.sever_connections(*this);
 }
 
+void InstanceServices::end_handing_over() noexcept {
+  handing_over = false;
+  if (loops.give_held != nullptr) loops.give_held(*this);
+}
+
 bool InstanceServices::dials_ended(std::chrono::steady_clock::time_point deadline) {
   std::unique_lock lock{shared.ends.mutex};
   return shared.ends.wait_until(lock, deadline, [&] { return dials == 0; });

@@ -98,6 +98,9 @@ struct InstanceServices {
   /// nothing of that, and may go on using them in vain. Any thread.
   void sever_connections() noexcept;
 
+  /// Its hand-over has failed: it is offered the connections that have come meanwhile. Any thread.
+  void end_handing_over() noexcept;
+
   /// SY_OK when the instance may open `id` or register with it; SY_NOT_FOUND when its manifest does
   /// not require it, SY_CANCELLED once it has stopped. Any thread.
   [[nodiscard]] sy_status may_use(std::string_view id, sy_error* error) const noexcept;
@@ -118,7 +121,8 @@ struct InstanceServices {
 
   std::atomic<ServicePhase> phase{ServicePhase::Init};
   std::atomic<bool> draining{false};
-  std::atomic<bool> serves{false}; ///< and no other generation does in its place
+  std::atomic<bool> serves{false};       ///< and no other generation does in its place
+  std::atomic<bool> handing_over{false}; ///< from before its quiesce(): what it refuses is held
 
   std::atomic<std::uint64_t> connections{
       0};                               ///< given or being given, accepted or dialled or adopted

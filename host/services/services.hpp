@@ -58,6 +58,9 @@ struct LoopServices {
   /// Counts a turn of each loop in `owner.turns`, and ends it on that loop. Any thread.
   void (*begin_turns)(InstanceServices& owner) = nullptr;
 
+  /// Has each loop give out the connections that it holds for a hand-over. Any thread.
+  void (*give_held)(InstanceServices& owner) = nullptr;
+
   const sy_succession* succession = nullptr;
 };
 

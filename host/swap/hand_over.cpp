@@ -49,6 +49,7 @@ OrRefusal<void> HandOver::forward() {
   if (!before.settle_health())
     return refuse(ExclusiveLate, plugin_.name(), {std::to_string(before.generation())});
   begun_ = Clock::now();
+  before.services().handing_over = true;
   auto state = before.quiesce(*format(before, fresh));
   if (!state) {
     if (state.error().code == CallHung) {
@@ -64,7 +65,7 @@ OrRefusal<void> HandOver::forward() {
 }
 
 HandOver::Clock::duration HandOver::pause() const {
-  return state_ ? Clock::now() - begun_ : Clock::duration{0};
+  return state_ ? Clock::now() - *begun_ : Clock::duration{0};
 }
 
 OrRefusal<void> HandOver::in_time(std::chrono::milliseconds limit) const {
@@ -88,6 +89,12 @@ std::shared_ptr<const HandedOver> HandOver::given_back() {
 }
 
 OrRefusal<void> HandOver::back() {
+  auto goes_on = let_old_go_on();
+  if (begun_) plugin_.serving().services().end_handing_over();
+  return goes_on;
+}
+
+OrRefusal<void> HandOver::let_old_go_on() {
   if (!state_) {
     plugin_.discard();
     if (lost_) return *lost_;

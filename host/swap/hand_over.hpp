@@ -11,8 +11,8 @@
 namespace switchyard::host {
 
 /// The hand-over of an exclusive plugin from the generation that serves to the candidate, and back.
-/// Nobody serves from the begin of forward() until the flip, or the end of back(). The main
-/// thread's.
+/// Nobody serves from the begin of forward() until the flip, or the end of back(): connections that
+/// come meanwhile are held until the loops follow that flip, or that end. The main thread's.
 class HandOver {
 public:
   using Clock = std::chrono::steady_clock;
@@ -45,12 +45,13 @@ public:
 
 private:
   [[nodiscard]] std::shared_ptr<const HandedOver> given_back();
+  [[nodiscard]] OrRefusal<void> let_old_go_on();
 
   Generations& plugin_;
   std::shared_ptr<const HandedOver> state_; ///< what the old one has written; null: it goes on
   bool taken_ = false;                      ///< the new one has it
   std::optional<Refusal> lost_;             ///< the old one hung while it let go
-  Clock::time_point begun_{};
+  std::optional<Clock::time_point> begun_;  ///< when the old one was asked to let go
 };
 
 } // namespace switchyard::host

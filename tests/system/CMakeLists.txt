@@ -91,6 +91,11 @@ file(READ exclusive/manifest.json manifest)
 string(JSON manifest SET "${manifest}" protocols 0 trial "{\"answer\": \"6f6b0a\"}") # "ok\n"
 file(CONFIGURE OUTPUT ${swapped}/exclusive_promised.json CONTENT "${manifest}" @ONLY)
 switchyard_versions(exclusive exclusive ${swapped}/exclusive_promised.json answers no_answer)
+file(READ exclusive/manifest.json manifest)
+string(JSON manifest SET "${manifest}" protocols 0 mode "\"descriptor\"")
+file(CONFIGURE OUTPUT ${swapped}/exclusive_descriptors.json CONTENT "${manifest}" @ONLY)
+switchyard_versions(exclusive exclusive ${swapped}/exclusive_descriptors.json slow_descriptors)
+target_compile_definitions(exclusive_slow_descriptors PRIVATE SLOW_IN_TAKE_OVER)
 # One that goes on from what the others write, which do not read what it writes.
 file(READ exclusive/manifest.json manifest)
 string(JSON manifest SET "${manifest}" state "{\"version\": 2, \"reads\": [1]}")

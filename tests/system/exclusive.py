@@ -5,12 +5,11 @@ import json
 import pathlib
 import shutil
 import tempfile
-import threading
-import time
 import unittest
 
 import wire
 from callers import Callers
+from certificates import Authority, client_context
 from process import settles
 from server import SANITIZED, SOAK, Server, command
 from swap import VERSIONS
@@ -21,23 +20,22 @@ PAUSE = 0.002  # seconds between two connections of a client
 SWAPS = 100 if SOAK else 5 if SANITIZED else 10
 
 
-class Counting(Callers):
-    """Clients, and the numbers that they were told. A connection in the moment in which nobody has the counter is
-    closed without a number, and is not counted."""
+def ask(address, tls=None):
+    """What one connection is told; under TLS with a context `tls`."""
+    with wire.dial(address) as clear, wire.handshake(clear, tls) if tls else clear as connection:
+        wire.send(connection, bytes([EXCLUSIVE]))
+        return wire.read_to_end(connection)
 
-    def __init__(self, address):
-        self.address, self.numbers, self.worst, self.last = address, [], 0.0, {}
+
+class Counting(Callers):
+    """Clients, and the numbers that they were told. Each connection gets one, also while nobody has the counter."""
+
+    def __init__(self, address, tls=None):
+        self.address, self.tls, self.numbers = address, tls, []
         super().__init__(self.count, CLIENTS, PAUSE)
 
     def count(self):
-        last = self.last.setdefault(threading.get_ident(), time.monotonic())
-        with wire.dial(self.address) as connection:
-            wire.send(connection, bytes([EXCLUSIVE]))
-            said = wire.read_to_end(connection)
-        if said:
-            self.numbers.append(int(said))
-            now = self.last[threading.get_ident()] = time.monotonic()
-            self.worst = max(self.worst, now - last)
+        self.numbers.append(int(ask(self.address, self.tls)))
 
     def end(self):
         """The numbers, in their order."""
@@ -59,8 +57,9 @@ class Exclusive(unittest.TestCase):
         with other.open("ab") as end:
             end.write(b"\0")  # behind all that is loaded
 
-    def server(self, version="good", **swap):
+    def server(self, version="good", tls=None, **swap):
         return Server(
+            tls=tls,
             limits={"control_timeout": "4s", "probe_timeout": "4s"},
             swap={"window": "60s", "pause": "10s", "trial_timeout": "1s", **swap},
             plugins={
@@ -152,9 +151,7 @@ class Exclusive(unittest.TestCase):
         with self.server("hang_in_health") as server:
             server.wait_for_line("plugin.exclusive: not well: ")
             self.assertIn("try again later", self.swap(server, "good", expected=1))
-            with wire.dial(server.address) as connection:
-                wire.send(connection, bytes([EXCLUSIVE]))
-                self.assertEqual(int(wire.read_to_end(connection)), 1)
+            self.assertEqual(ask(server.address), b"1\n")
 
     def test_is_spoken_with_once_it_has_taken_over(self):
         with self.server() as server:
@@ -175,14 +172,27 @@ class Exclusive(unittest.TestCase):
                 numbers = counting.end()
             self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
 
+    def test_who_comes_meanwhile_waits_as_a_descriptor_and_under_tls(self):
+        authority = Authority(self.directory / "authority")
+        certificate, key = authority.issue("server")
+        tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
+        with self.server("slow_descriptors", tls) as server:
+            clients = Counting(server.address), Counting(server.address, client_context(authority))
+            try:
+                self.swap(server, "slow_descriptors")
+                self.swap(server, "no_answer", expected=1)
+            finally:
+                numbers = sorted(number for each in clients for number in each.end())
+            self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
+            self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
+
     def test_when_neither_can_go_on_the_others_serve(self):
-        with self.server() as server:
-            self.swap(server, "never_goes_on")
-            said = self.swap(server, "fail_in_take_over", expected=1)
-            self.assertRegex(said, r"generation 2 cannot go on, either: .*the disk is full: restart the server; before that: .*the term is smaller")
-            with wire.dial(server.address) as connection:
-                wire.send(connection, bytes([EXCLUSIVE]))
-                self.assertEqual(wire.read_to_end(connection), b"", "nobody has the tag")
+        with self.server("never_goes_on", pause="1s") as server:
+            callers = Callers(lambda: ask(server.address), CLIENTS, PAUSE)
+            said = self.swap(server, "slow_in_take_over", expected=1)
+            self.assertEqual(callers.end(), [], "who has waited is not left to wait on")
+            self.assertRegex(said, r"generation 1 cannot go on, either: .*the disk is full: restart the server; before that: .*swap.pause is 1 s")
+            self.assertEqual(ask(server.address), b"", "nobody has the tag")
             self.assertEqual((server.status()["ready"], server.metrics()["switchyard_host_plugins_unwell"]), (False, 1))
             self.swap(server, "good")
             self.assertTrue(server.status()["ready"])

@@ -5,6 +5,7 @@
 #include <switchyard/plugin.h>
 
 #include <sys/file.h>
+#include <sys/socket.h>
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -19,6 +20,8 @@
 #if !defined(WRITES)
 #define WRITES 1u /* the format of what is handed over */
 #endif
+
+#define LINE 32 /* bytes that hold any count, as text */
 
 struct sy_instance {
   pthread_mutex_t mutex; /* guards what follows */
@@ -108,8 +111,23 @@ static sy_status activate(sy_instance* self, sy_error* error) {
   return SY_OK;
 }
 
+/* Counts one connection and writes its line; an empty one when the file does not take the count. */
+static sy_status count_one(sy_instance* self, char line[LINE]) {
+  sy_status status = SY_CANCELLED;
+  pthread_mutex_lock(&self->mutex);
+  if (self->active) {
+    ++self->count;
+    snprintf(line, LINE, "%" PRIu64 "\n", self->count);
+    if (pwrite(self->file, &self->count, sizeof self->count, 0) != (ssize_t)sizeof self->count)
+      line[0] = '\0';
+    status = SY_OK;
+  }
+  pthread_mutex_unlock(&self->mutex);
+  return status;
+}
+
 static sy_status serve(sy_instance* self, uint32_t protocol, sy_connection* connection) {
-  char line[32];
+  char line[LINE];
   sy_bytes bytes = {line, 0};
   size_t written = 0;
   (void)protocol;
@@ -127,18 +145,21 @@ static sy_status serve(sy_instance* self, uint32_t protocol, sy_connection* conn
     }
   }
 #endif
-  pthread_mutex_lock(&self->mutex);
-  if (!self->active) {
-    pthread_mutex_unlock(&self->mutex);
-    return SY_CANCELLED;
-  }
-  ++self->count;
-  bytes.size = (size_t)snprintf(line, sizeof line, "%" PRIu64 "\n", self->count);
-  if (pwrite(self->file, &self->count, sizeof self->count, 0) != (ssize_t)sizeof self->count)
-    bytes.size = 0;
-  pthread_mutex_unlock(&self->mutex);
+  if (count_one(self, line) != SY_OK) return SY_CANCELLED;
+  bytes.size = strlen(line);
   (void)connection->api->try_write(connection, &bytes, 1, &written);
   connection->api->close(connection, SY_CLOSE_FINISHED);
+  return SY_OK;
+}
+
+static sy_status
+serve_descriptor(sy_instance* self, uint32_t protocol, const sy_descriptor* connection) {
+  char line[LINE];
+  (void)protocol;
+  if (count_one(self, line) != SY_OK) return SY_CANCELLED;
+  (void)send(connection->descriptor, line, strlen(line), MSG_NOSIGNAL);
+  shutdown(connection->descriptor, SHUT_RDWR);
+  close(connection->descriptor);
   return SY_OK;
 }
 
@@ -238,6 +259,7 @@ const sy_plugin switchyard_plugin_v0 = {
     .start = start,
     .activate = activate,
     .serve = serve,
+    .serve_descriptor = serve_descriptor,
     .health = health,
     .drain = drain,
     .abort_all = abort_all,
