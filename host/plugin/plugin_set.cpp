@@ -70,6 +70,15 @@ struct PluginSet::State {
     return all;
   }
 
+  /// `manifests`, which are parallel to `plugins`, with that of the candidate of `plugin`.
+  [[nodiscard]] std::vector<const Manifest*>
+  with_candidate(std::vector<const Manifest*> manifests, const Generations& plugin) const {
+    for (std::size_t at = 0; at < manifests.size(); ++at) {
+      if (plugins[at].get() == &plugin) manifests[at] = plugin.candidate()->manifest();
+    }
+    return manifests;
+  }
+
   [[nodiscard]] PluginEnvironment environment() {
     return {config, *staging, control, services, trials, loops, isolate};
   }
@@ -284,11 +293,7 @@ Generations* PluginSet::find(std::string_view name) const noexcept {
 OrRefusal<void> PluginSet::fits(const Generations& plugin) const {
   const auto& s = *state_;
   const auto among = [&](const std::vector<const Manifest*>& before) {
-    auto after = before;
-    for (std::size_t at = 0; at < after.size(); ++at) {
-      if (s.plugins[at].get() == &plugin) after[at] = plugin.candidate()->manifest();
-    }
-    return no_worse(s.config, before, after);
+    return no_worse(s.config, before, s.with_candidate(before, plugin));
   };
   if (auto now = among(s.manifests_in_use()); !now) return now;
   for (std::size_t at = 0; at < s.plugins.size(); ++at) {
@@ -300,6 +305,11 @@ OrRefusal<void> PluginSet::fits(const Generations& plugin) const {
       return refuse(RefusalCode::InTheWayBack, plugin.name(), {warm->name(), then.error().text});
   }
   return {};
+}
+
+RouteTable PluginSet::routes_with_candidate(const Generations& plugin) const {
+  const auto& s = *state_;
+  return make_routes(s.config, s.with_candidate(s.manifests_in_use(), plugin)).table;
 }
 
 OrRefusal<PluginSet::Succession> PluginSet::fits(const Config& next) const {

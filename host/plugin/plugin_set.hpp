@@ -47,6 +47,9 @@ public:
   /// serves: its routes, and what others require of it.
   [[nodiscard]] OrRefusal<void> fits(const Generations& plugin) const;
 
+  /// The routes that there would be then.
+  [[nodiscard]] RouteTable routes_with_candidate(const Generations& plugin) const;
+
   /// What would be with another configuration, whose manifests are known.
   struct Succession {
     RouteTable routes;

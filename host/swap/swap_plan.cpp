@@ -2,6 +2,7 @@
 #include <host/services/services.hpp>
 #include <host/swap/candidate.hpp>
 #include <host/swap/hand_over.hpp>
+#include <host/swap/losses.hpp>
 #include <host/swap/swap_plan.hpp>
 #include <host/swap/trial.hpp>
 #include <host/swap/unloading.hpp>
@@ -55,12 +56,14 @@ OrRefusal<json::object> plan_swap(
   if (judged) judged = try_out(around, around.config.swap, fresh);
   const auto to = brief(fresh);
   const auto one_way = judged && HandOver::needed(plugin) && HandOver::one_way(plugin);
+  const auto losses = judged ? foresee_losses(plugin, around.plugins) : std::nullopt;
   plugin.discard();
   if (!judged) return judged.error();
 
   const auto& serving = plugin.serving();
   json::object plan{
       {"plugin", plugin.name()}, {"from", brief(serving)}, {"to", to}, {"one_way", one_way}};
+  if (losses) plan["warnings"] = json::array{*losses};
   json::array users;
   json::array registrations;
   if (const auto* manifest = serving.manifest(); manifest != nullptr) {

@@ -12,9 +12,9 @@ class Generations;
 struct SwapSurroundings;
 
 /// What a swap of `plugin` to `library` would meet: the new version, who uses its interfaces, what
-/// is registered with them, its connections, whether its code can leave afterwards, and what has
-/// kept it in memory so far. Stages, verifies and tries the file, and leaves nothing behind. A
-/// refusal is what the swap would say.
+/// is registered with them, its connections, what it would lose, whether its code can leave
+/// afterwards, and what has kept it in memory so far. Stages, verifies and tries the file, and
+/// leaves nothing behind. A refusal is what the swap would say.
 [[nodiscard]] OrRefusal<boost::json::object> plan_swap(
     const SwapSurroundings& around,
     Generations& plugin,

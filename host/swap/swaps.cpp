@@ -10,6 +10,7 @@
 #include <host/swap/flip.hpp>
 #include <host/swap/hand_over.hpp>
 #include <host/swap/judgement.hpp>
+#include <host/swap/losses.hpp>
 #include <host/swap/swap_plan.hpp>
 #include <host/swap/swap_records.hpp>
 #include <host/swap/swaps.hpp>
@@ -58,6 +59,10 @@ std::string last_end(const Instance& generation) {
 bool lacks_process(const Instance& generation) {
   const auto process = generation.isolated();
   return process && !process->serves;
+}
+
+void warn(json::object& answer, std::string_view sentence) {
+  answer.emplace("warnings", json::array{}).first->value().as_array().emplace_back(sentence);
 }
 
 template <class Unit>
@@ -174,10 +179,11 @@ private:
   Clock::time_point watched_;         ///< when the canary began, or the flip
   ConnectionAccount as_canary_;       ///< what the window does not judge again
   std::chrono::microseconds flip_time_{0};
-  bool on_trial_ = false;   ///< in the records
-  bool has_window_ = false; ///< else it is recorded as committed from the flip on
-  bool hung_ = false;       ///< the new one does not return from health()
-  std::string verdict_;     ///< against the new one, that could not be carried out
+  bool on_trial_ = false;             ///< in the records
+  bool has_window_ = false;           ///< else it is recorded as committed from the flip on
+  bool hung_ = false;                 ///< the new one does not return from health()
+  std::optional<std::string> losses_; ///< that the flip has brought
+  std::string verdict_;               ///< against the new one, that could not be carried out
   net::steady_timer timer_{*swaps_.around.context};
 };
 
@@ -233,6 +239,7 @@ OrRefusal<void> Swaps::Swap::flip() {
   if (auto late = hand_over_.in_time(swaps_.around.config.swap.pause); !late) return late;
   // Other plugins may have been swapped since the plan, and have taken a tag or lost an interface.
   if (auto fits = swaps_.around.plugins.fits(plugin_); !fits) return fits;
+  losses_ = foresee_losses(plugin_, swaps_.around.plugins);
   watched_ = Clock::now();
   as_canary_ = account_of(*plugin_.candidate());
   const auto done = host::flip(swaps_.around, plugin_);
@@ -336,7 +343,11 @@ void Swaps::Swap::open_window() {
     answer["before"] = {
         {"generation", before->generation()}, {"version", before->manifest()->version}};
   }
-  if (known) answer["warnings"] = json::array{*known};
+  if (losses_) {
+    warn(answer, *losses_);
+    swaps_.around.services.log.write(plugin_.name(), SY_LOG_WARN, *losses_);
+  }
+  if (known) warn(answer, *known);
   reply_.end(swaps_.with_warning(std::move(answer)));
   swaps_.restart_users(plugin_, plugin_.warm(), [self = weak_from_this()](const Refusal& why) {
     if (const auto open = self.lock()) open->happen(SwapEvent::Refused, why);
@@ -584,8 +595,7 @@ void Swaps::State::note_forced(const Generations& plugin, const Instance& genera
 }
 
 json::object Swaps::State::with_warning(json::object answer) const {
-  if (const auto& unsaved = around.records.unsaved(); !unsaved.empty())
-    answer.emplace("warnings", json::array{}).first->value().as_array().emplace_back(unsaved);
+  if (const auto& unsaved = around.records.unsaved(); !unsaved.empty()) warn(answer, unsaved);
   return answer;
 }
 
@@ -623,7 +633,7 @@ ControlReply Swaps::plan(const std::string& name, const std::string& library, bo
   (*plan)["not_now"] = refusal ? refusal->text : std::string{};
   if (const auto known =
           s.around.records.held_against(name, plan->at("to").at("sha256").as_string()))
-    (*plan)["warnings"] = json::array{*known};
+    warn(*plan, *known);
   return *std::move(plan);
 }
 

@@ -547,6 +547,23 @@ TEST_F(Swapping, TakesTheShareOfACanaryAwayWhenItsFlipFails) {
   EXPECT_EQ(destinations(4), "1111");
 }
 
+TEST_F(Swapping, WarnsOfWhatNobodyServesAfterwards) {
+  start({"tag_64", "clock"});
+  EXPECT_EQ(answer(swaps->swap("tag_64", "")), "");
+  EXPECT_FALSE(last.contains("warnings"));
+
+  const auto without = yard.put("one");
+  for (const auto& [name, lost] :
+       {std::pair{"tag_64", "tag 64, protocol test.tag_64"}, {"clock", "interface test.clock/1"}}) {
+    const json::array warnings{
+        "with version 1.0.0 nobody serves " + std::string{lost} + " any more"};
+    EXPECT_EQ(answer(swaps->plan(name, without)), "");
+    EXPECT_EQ(last["warnings"], warnings);
+    EXPECT_EQ(answer(swaps->swap(name, without)), "");
+    EXPECT_EQ(last["warnings"], warnings);
+  }
+}
+
 TEST_F(Swapping, ShowsItsPlanAndChangesNothing) {
   start({"clock", "alarm"});
   EXPECT_EQ(answer(swaps->plan("clock", "")), "");
