@@ -11,9 +11,10 @@ namespace switchyard::peering {
 Config parse_config(std::string_view json) {
   settings::Table table{json};
   Config config;
-  constexpr std::string_view kAddresses = "a list of \"host:port\"";
+  constexpr std::string_view kAddresses =
+      "a list of \"host:port\", what other clusters dial: not 0.0.0.0 or [::]";
   table.read("addresses", config.addresses, kAddresses);
-  if (!std::ranges::all_of(config.addresses, &settings::is_address))
+  if (!std::ranges::all_of(config.addresses, &settings::can_be_advertised))
     table.refuse("addresses", kAddresses);
   table.read("datacenter", config.datacenter, 64);
   table.read("tls", config.tls);

@@ -152,7 +152,7 @@ Management::generate_token(messages::GenerateTokenRequest request) const {
   if (auto outdated = server_.config().tls ? authority->outdated() : ""; !outdated.empty())
     co_return GrpcStatus{SY_GRPC_UNAVAILABLE, std::move(outdated), {}};
   for (const auto& address : request.serverexternaladdresses())
-    if (!settings::is_address(address))
+    if (!settings::can_be_advertised(address))
       co_return invalid(address + " is not a valid peering server address");
   messages::PeeringWriteRequest write;
   auto& peering = *write.mutable_peering() = record_of(server_, request.peername());

@@ -17,4 +17,8 @@ bool is_address(std::string_view text) noexcept {
   return read.ec == std::errc{} && read.ptr == end && port != 0;
 }
 
+bool can_be_advertised(std::string_view text) noexcept {
+  return is_address(text) && !text.starts_with("0.0.0.0:") && !text.starts_with("[::]:");
+}
+
 } // namespace switchyard::settings

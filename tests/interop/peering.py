@@ -217,6 +217,7 @@ class Operators(Peered):
     def test_the_command_line(self):
         here, there = (cluster.members[0] for cluster in self.clusters())
         until(lambda: self.ask(here, "list") == self.ask(there, "list"), "both lead")
+        self.assertIn("0.0.0.0:8502 is not a valid", self.ask(here, "generate-token", "there", "--address", "0.0.0.0:8502", expected=1))
         token = self.ask(here, "generate-token", "there")
         self.assertRegex(self.ask(there, "establish", "here", said=token), r"^(here: establishing\n)?here: active\n$")
         (peering,) = json.loads(self.ask(there, "list", "--json"))["peerings"]

@@ -14,7 +14,7 @@ constexpr std::uint64_t kRequestMargin = 1U << 20;
 
 void read_address(settings::Table& table, std::string& into) {
   table.read("address", into);
-  if (!settings::is_address(into) || into.starts_with("0.0.0.0:") || into.starts_with("[::]:"))
+  if (!settings::can_be_advertised(into))
     table.refuse("address", "\"host:port\", what other servers dial: not 0.0.0.0 or [::]");
 }
 

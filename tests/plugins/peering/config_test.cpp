@@ -18,14 +18,19 @@ TEST(PeeringConfig, ReadsEveryKey) {
 }
 
 TEST(PeeringConfig, SaysWhatIsWrong) {
+  constexpr std::string_view kAddresses = "config.addresses: must be a list of \"host:port\", what "
+                                          "other clusters dial: not 0.0.0.0 or [::]";
+
   const struct {
     std::string_view json;
     std::string_view text;
   } cases[] = {
       {"[]", "config: must be a table"},
       {R"({"datacenter": ""})", "config.datacenter: must be a text of 1 to 64 bytes"},
-      {R"({"addresses": "a:1"})", "config.addresses: must be a list of \"host:port\""},
-      {R"({"addresses": ["a"]})", "config.addresses: must be a list of \"host:port\""},
+      {R"({"addresses": "a:1"})", kAddresses},
+      {R"({"addresses": ["a"]})", kAddresses},
+      {R"({"addresses": ["a:1", "0.0.0.0:1"]})", kAddresses},
+      {R"({"addresses": ["[::]:1"]})", kAddresses},
       {R"({"tls": 1})", "config.tls: must be true or false"},
       {R"({"x": 1})", "config.x: no such key; known are addresses, datacenter, tls"},
   };
