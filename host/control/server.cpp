@@ -14,11 +14,13 @@
 #include <boost/json/serialize.hpp>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <exception>
 #include <optional>
 #include <poll.h>
 #include <unistd.h>
 #include <utility>
+#include <vector>
 
 namespace switchyard::host {
 namespace {
@@ -61,14 +63,14 @@ struct ControlServer::Client {
   Unix::socket socket;
   net::steady_timer deadline{socket.get_executor()};
   net::steady_timer news{socket.get_executor()}; ///< a line that comes cancels it
+  ControlReply reply;
 
   /// Ends whatever the client is waiting for once `limit` has passed, unless it is lifted.
   static void limit_to(std::chrono::milliseconds limit, const std::shared_ptr<Client>& client);
   void lift_limit();
 
-  /// The next line of `reply`, and whether it is the last.
-  static net::awaitable<std::pair<json::object, bool>>
-  next_line(std::shared_ptr<Client> client, ControlReply reply);
+  /// The next line of its reply, and whether it is the last.
+  static net::awaitable<std::pair<json::object, bool>> next_line(std::shared_ptr<Client> client);
 };
 
 struct ControlServer::State {
@@ -82,9 +84,11 @@ struct ControlServer::State {
   Unix::acceptor acceptor;
   Dispatch dispatch; ///< empty once the server has gone
   ControlLimits limits;
-  std::size_t clients = 0;
+  std::vector<const Client*> clients;
+  std::function<void()> after_answers;
   net::steady_timer retry{acceptor.get_executor()};
 
+  void look_at_answers();
   static void accept(std::shared_ptr<State> state);
   static void pause(std::shared_ptr<State> state);
   static void enter(std::shared_ptr<State> state, Unix::socket socket);
@@ -110,8 +114,8 @@ void ControlServer::Client::lift_limit() {
 }
 
 net::awaitable<std::pair<json::object, bool>>
-ControlServer::Client::next_line(std::shared_ptr<Client> client, ControlReply reply) {
-  auto& state = *reply.state_;
+ControlServer::Client::next_line(std::shared_ptr<Client> client) {
+  auto& state = *client->reply.state_;
   state.news = [client] { client->news.cancel(); };
   while (state.lines.empty()) {
     client->news.expires_after(kLookInterval);
@@ -126,6 +130,11 @@ ControlServer::Client::next_line(std::shared_ptr<Client> client, ControlReply re
   co_return std::pair{std::move(line), state.ended && state.lines.empty()};
 }
 
+void ControlServer::State::look_at_answers() {
+  const auto owed = [](const Client* client) { return client->reply.ended(); };
+  if (after_answers && std::ranges::none_of(clients, owed)) std::exchange(after_answers, nullptr)();
+}
+
 void ControlServer::State::accept(std::shared_ptr<State> state) {
   auto& acceptor = state->acceptor;
   acceptor.async_accept(
@@ -133,7 +142,7 @@ void ControlServer::State::accept(std::shared_ptr<State> state) {
         if (!state->dispatch) return;
         if (failed) return pause(std::move(state));
         enter(state, std::move(socket));
-        if (state->clients < state->limits.clients) accept(std::move(state));
+        if (state->clients.size() < state->limits.clients) accept(std::move(state));
       });
 }
 
@@ -147,9 +156,9 @@ void ControlServer::State::pause(std::shared_ptr<State> state) {
 }
 
 void ControlServer::State::enter(std::shared_ptr<State> state, Unix::socket socket) {
-  ++state->clients;
   const auto executor = socket.get_executor();
   auto client = std::make_shared<Client>(std::move(socket));
+  state->clients.push_back(client.get());
   auto conversation = converse(state, client);
   net::co_spawn(
       executor,
@@ -158,14 +167,16 @@ void ControlServer::State::enter(std::shared_ptr<State> state, Unix::socket sock
        client = std::move(client)](const std::exception_ptr& bug) mutable {
         if (bug) std::rethrow_exception(bug);
         client->lift_limit();
-        const auto was_full = state->clients-- == state->limits.clients;
+        const auto was_full = state->clients.size() == state->limits.clients;
+        std::erase(state->clients, client.get());
+        state->look_at_answers();
         if (was_full && state->dispatch) accept(std::move(state));
       });
 }
 
 net::awaitable<void>
 ControlServer::State::converse(std::shared_ptr<State> state, std::shared_ptr<Client> client) {
-  ControlReply reply;
+  auto& reply = client->reply;
   if (may_control(client->socket.native_handle())) {
     std::string line;
     line.reserve(state->limits.request_bytes); // one read takes all that is there
@@ -182,7 +193,7 @@ ControlServer::State::converse(std::shared_ptr<State> state, std::shared_ptr<Cli
     reply.end(failure("this control socket belongs to another user"));
   }
   for (bool last = false; !last;) {
-    auto next = co_await Client::next_line(client, reply);
+    auto next = co_await Client::next_line(client);
     last = next.second;
     const auto line = json::serialize(next.first) + '\n';
     Client::limit_to(state->limits.timeout, client);
@@ -209,6 +220,11 @@ ControlServer::ControlServer(std::shared_ptr<State> state) : state_{std::move(st
 
 bool ControlServer::is_there() const {
   return state_->file->is_there();
+}
+
+void ControlServer::after_answers(std::function<void()> done) {
+  state_->after_answers = std::move(done);
+  state_->look_at_answers();
 }
 
 ControlServer::~ControlServer() {

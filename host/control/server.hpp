@@ -49,6 +49,10 @@ public:
   /// False when its path leads to nothing, or to something else.
   [[nodiscard]] bool is_there() const;
 
+  /// Calls `done`, perhaps from inside, once every answer that has been given is with its client,
+  /// or that one has not taken it in time. Replies that have not ended are not waited for.
+  void after_answers(std::function<void()> done);
+
 private:
   struct State;
   struct Client;

@@ -374,15 +374,19 @@ private:
     reloads_->end();
     swaps_->end();
     // Shared with a plugin that drains too late and then tells nobody.
-    // Posted: whoever waits for a swap that has just been ended is told first.
-    server_.begin_drain(
-        [context = context_] { net::post(*context, [&ended = *context] { ended.stop(); }); });
+    server_.begin_drain([this, context = context_] { net::post(*context, [this] { drained(); }); });
     deadline_.expires_after(config_.limits.drain_timeout);
     deadline_.async_wait([this](boost::system::error_code) {
       server_.cut_short();
       deadline_.expires_after(config_.limits.control_timeout);
       deadline_.async_wait([this](boost::system::error_code) { context_->stop(); });
     });
+  }
+
+  /// Whoever waits for a swap that has just ended is told first.
+  void drained() {
+    if (!socket_) return context_->stop();
+    socket_->after_answers([this] { context_->stop(); });
   }
 
   Server& server_;

@@ -10,8 +10,8 @@ import unittest
 import wire
 from callers import Callers
 from certificates import Authority, client_context
-from process import settles
-from server import SANITIZED, SOAK, Server, command
+from process import Process, settles
+from server import BINARY, SANITIZED, SOAK, Server, command
 from swap import VERSIONS
 
 EXCLUSIVE = 65
@@ -185,6 +185,14 @@ class Exclusive(unittest.TestCase):
                 numbers = sorted(number for each in clients for number in each.end())
             self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
             self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
+
+    def test_a_server_that_is_stopped_meanwhile_says_how_the_swap_has_ended(self):
+        with self.server() as server:
+            file = self.directory / "exclusive_slow_in_take_over.so"
+            swap = Process([BINARY, "plugin", "swap", "exclusive", file, "--socket", server.socket])
+            self.addCleanup(swap.kill)
+            swap.wait_for_line("started")
+        self.assertIn(swap.wait(), (0, 1), swap.log)  # 1: the signal came before the hand-over
 
     def test_when_neither_can_go_on_the_others_serve(self):
         with self.server("never_goes_on", pause="1s") as server:
