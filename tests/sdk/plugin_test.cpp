@@ -201,7 +201,7 @@ TEST_F(PluginTest, LeavesAConnectionThatItRefuses) {
       {"take and throw", SY_OK, SY_CLOSE_INTERNAL},
       {"refuse", SY_CANCELLED, SY_CLOSE_DRAINED},
       {"forget", SY_INTERNAL, SY_CLOSE_DRAINED},
-      {"throw", SY_INTERNAL, SY_CLOSE_DRAINED},
+      {"throw", SY_LIMIT, SY_CLOSE_DRAINED},
   };
 
   std::vector<sy_close_reason> closed;

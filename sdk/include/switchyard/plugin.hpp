@@ -108,8 +108,8 @@ consteval void check_hooks() {
 ///
 ///     sy_status serve(std::uint32_t protocol, Connection&);
 ///
-/// which moves the connection out of there to take it; one that it leaves there is refused, and
-/// the host closes it. Then, as far as it needs them
+/// which moves the connection out of there to take it; one that it leaves there is refused, as
+/// sy_plugin.serve has it. An exclusive plugin needs this form. Then, as far as it needs them
 ///
 ///     static void check_config(std::string_view config);
 ///     void start();  void activate();  void health();  void stop();
@@ -119,7 +119,7 @@ consteval void check_hooks() {
 ///
 /// with the threads and meanings of sy_plugin. They report by throwing Failure; a sy_status that
 /// one returns in place of nothing counts as well. When serve_descriptor fails, the descriptor is
-/// still the host's, which closes it: take it last. No other member may be called check_config,
+/// still the host's: take it last. No other member may be called check_config,
 /// start, activate, health, drain or stop.
 template <class T>
 class Plugin {
@@ -142,6 +142,9 @@ public:
           self.abort_all();
         }),
         "a plugin that serves can drain and abort");
+    static_assert(
+        !kTakesAndAnswers,
+        "a serve that returns a sy_status takes a Connection&, to leave it there");
     sy_plugin plugin{};
     plugin.magic = SY_PLUGIN_MAGIC;
     plugin.struct_size = sizeof plugin;
@@ -177,6 +180,9 @@ public:
 private:
   static constexpr bool kTakes = requires(T & self, Connection connection) {
     self.serve(0u, std::move(connection));
+  };
+  static constexpr bool kTakesAndAnswers = requires(T & self, Connection connection) {
+    { self.serve(0u, std::move(connection)) } -> std::same_as<sy_status>;
   };
   static constexpr bool kMayRefuse = requires(T & self, Connection& connection) {
     { self.serve(0u, connection) } -> std::same_as<sy_status>;
@@ -229,9 +235,8 @@ private:
   serve(sy_instance* instance, std::uint32_t protocol, sy_connection* connection) noexcept {
     if constexpr (kMayRefuse) {
       Connection offered{connection};
-      sy_status status = SY_INTERNAL;
-      logged_at_boundary(
-          host_of(instance), [&] { status = of(instance).serve(protocol, offered); });
+      const auto status = logged_at_boundary(
+          host_of(instance), [&] { return of(instance).serve(protocol, offered); });
       if (offered.release() == nullptr) return SY_OK; // taken, whatever was thrown since
       return status == SY_OK ? SY_INTERNAL : status;
     } else if constexpr (kTakes) {
