@@ -10,6 +10,7 @@
 #include <host/swap/departure.hpp>
 #include <host/swap/flip.hpp>
 #include <host/swap/hand_over.hpp>
+#include <host/swap/losses.hpp>
 #include <host/swap/swap_records.hpp>
 #include <host/swap/swaps.hpp>
 #include <host/swap/trial.hpp>
@@ -386,6 +387,8 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
     if (!fresh.tried) fits = may_overlap(*fresh.generation, asked_for, plugins_.removed, plugins());
     if (fits) fits = plan_hand_over(fresh);
     if (auto fault = at(*fresh.wanted, fits)) return fault;
+    if (auto losses = foresee_losses(*fresh.plugin, plugins().dispatch()->routes, routes_))
+      warnings_.push_back(*std::move(losses));
   }
 
   for (const auto& fresh : fresh_) {

@@ -103,6 +103,15 @@ protected:
   std::optional<std::string> stuck;
 };
 
+TEST_F(Reloading, WarnsOfWhatANewVersionLacks) {
+  start({{"a", "tag_64"}});
+  write({{"a", "tag_64_too"}, {"b", "clock"}});
+  EXPECT_EQ(reload(), "");
+  EXPECT_EQ(
+      said.front(),
+      "reloaded, but version 1.0.0 of plugin a no longer serves protocol test.tag_64");
+}
+
 TEST_F(Reloading, DoesWithUsersOfAProviderWhatTheirManifestsSay) {
   start({{"clock", "clock"}, {"again", "alarm_restart"}, {"first", "alarm_drain_first"}});
   write({{"clock", "clock", Pin::Yes}, {"again", "alarm_restart"}, {"first", "alarm_drain_first"}});

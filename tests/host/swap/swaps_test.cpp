@@ -556,7 +556,7 @@ TEST_F(Swapping, WarnsOfWhatNobodyServesAfterwards) {
   for (const auto& [name, lost] :
        {std::pair{"tag_64", "tag 64, protocol test.tag_64"}, {"clock", "interface test.clock/1"}}) {
     const json::array warnings{
-        "with version 1.0.0 nobody serves " + std::string{lost} + " any more"};
+        "version 1.0.0 of plugin " + std::string{name} + " no longer serves " + lost};
     EXPECT_EQ(answer(swaps->plan(name, without)), "");
     EXPECT_EQ(last["warnings"], warnings);
     EXPECT_EQ(answer(swaps->swap(name, without)), "");
