@@ -22,6 +22,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "dialogues"))
 
 from catalog_nodes import LIMIT, Clustered, Member  # first: it says where the others are
 from backups import RESTORE, ask, split
+from callers import Callers
 import consul
 from process import freeze
 from raft_nodes import address, until
@@ -171,6 +172,19 @@ class Archives(Clustered):
             command("plugin", "swap", "catalog", "--socket", member.server.socket)
             self.assertEqual(silent.recv(1), b"")
         self.assertEqual(held(member), {"a/key": VALUE})
+
+    def test_who_asks_during_a_swap_gets_an_archive(self):
+        (member,) = self.cluster(1)
+        until(lambda: put(member.at, "a/key", b"1"), "a leader")
+        refusals = []
+        for plugin in ("raft", "catalog"):
+            savers = Callers(lambda: refusals.append(ask(member.at)[0]["Error"]), threads=2)
+            for _ in range(5):
+                command("plugin", "swap", plugin, "--socket", member.server.socket)
+            cut = savers.end()
+            self.assertEqual(set(refusals), {b""}, plugin)
+            if plugin == "raft":  # the catalog cuts those that it has begun
+                self.assertEqual(cut, [])
 
     def test_no_swap_cuts_a_restore_that_raft_has(self):
         (leader,) = self.cluster(1)

@@ -27,8 +27,9 @@ constexpr std::chrono::nanoseconds kLeaderPatience = std::chrono::minutes{10};
 constexpr std::chrono::seconds kLeaveLimit{10};
 
 /// What an archive says of `state`. Consul has the term of the last command there; it has no
-/// meaning to who restores.
-snapshot::Meta describe(const RaftConsensus& raft, std::uint64_t index, std::uint64_t size) {
+/// meaning to who restores. Nothing while raft is being replaced.
+std::optional<snapshot::Meta>
+describe(const RaftConsensus& raft, std::uint64_t index, std::uint64_t size) {
   snapshot::Meta meta;
   meta.index = index;
   meta.size = size;
@@ -43,7 +44,7 @@ snapshot::Meta describe(const RaftConsensus& raft, std::uint64_t index, std::uin
            std::string{view(server.address)}});
     }
   });
-  if (told != SY_OK) throw Failure{told, std::string{kNoLeader}};
+  if (told != SY_OK) return std::nullopt;
   const auto now = system_clock::now().time_since_epoch();
   meta.id = std::to_string(meta.term) + "-" + std::to_string(index) + "-" +
             std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
@@ -108,18 +109,33 @@ void Dialogue::follow(const consul::SnapshotRequest& request) {
     return refuse(kNoPath);
   }
   if (!request.allow_stale) {
-    if (!server_.leadership().leader().here) {
-      const auto leader = server_.router().other_leader();
-      return leader.empty() ? refuse(kNoLeader) : forward(leader);
-    }
+    std::string leader;
+    const auto found = [&] {
+      leader = server_.router().other_leader();
+      return !leader.empty() || leads(request);
+    };
+    if (!held_until(found)) return refuse(kNoLeader);
+    if (!leader.empty()) return forward(leader);
   }
   switch (request.op) {
-  case kSave: return save(request);
+  case kSave: return save();
   case kRestore:
     if (request.allow_stale) return refuse("stale not allowed for restore");
     return restore();
   default: return refuse("unrecognized snapshot op " + quote_character(request.op));
   }
+}
+
+/// As long as a call is held without a leader. A swap of raft, or of this plugin, looks like that.
+bool Dialogue::held_until(const std::function<bool()>& reached) const {
+  return client_.wait_until(steady_clock::now() + server_.config().rpc_hold_timeout, reached);
+}
+
+/// For a save it must have all that was acknowledged; a restore needs nothing of the old state.
+bool Dialogue::leads(const consul::SnapshotRequest& request) const {
+  const auto& leadership = server_.leadership();
+  if (request.op != kSave) return leadership.leader().here;
+  return leadership.ready() && client_.wait(connections_.verify()) == SY_OK;
 }
 
 /// The leader is told the same, and what it says is the answer.
@@ -166,9 +182,7 @@ void Dialogue::pass_on_answer(Line& leader, const std::string& address) {
 
 /// The state lies in a file first: an archive says its size before it, and a slow client does not
 /// hold on to an old state.
-void Dialogue::save(const consul::SnapshotRequest& request) {
-  if (!request.allow_stale && client_.wait(connections_.verify()) != SY_OK)
-    return refuse(kNoLeader);
+void Dialogue::save() {
   const auto machine = server_.machine();
   // An archive of nothing would be taken for a backup, and restored.
   if (!machine || machine->applied() == 0) return refuse(kNoLeader);
@@ -182,7 +196,10 @@ void Dialogue::save(const consul::SnapshotRequest& request) {
       file.append(piece);
     });
   }
-  const auto meta = describe(server_.raft(), index, file.size());
+  std::optional<snapshot::Meta> meta;
+  if (!held_until(
+          [&] { return (meta = describe(server_.raft(), index, file.size())).has_value(); }))
+    return refuse(kNoLeader);
   consul::SnapshotResponse response;
   response.index = index;
   server_.leadership().describe(response);
@@ -190,7 +207,7 @@ void Dialogue::save(const consul::SnapshotRequest& request) {
 
   std::vector<std::byte> archive;
   std::vector<std::byte> memory(kPieceBytes);
-  snapshot::ArchiveWriter writer{meta, system_clock::to_time_t(system_clock::now()), archive};
+  snapshot::ArchiveWriter writer{*meta, system_clock::to_time_t(system_clock::now()), archive};
   while (writer.remaining() > 0) {
     const auto read = file.read(file.size() - writer.remaining(), memory);
     writer.write(std::span{memory}.first(read), archive);

@@ -7,6 +7,7 @@
 #include <proto/snapshot/meta.hpp>
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -32,10 +33,12 @@ private:
   [[nodiscard]] std::optional<consul::SnapshotRequest> read_request();
   [[nodiscard]] std::span<const std::byte> next_piece(std::span<std::byte> memory);
   void follow(const consul::SnapshotRequest& request);
+  [[nodiscard]] bool held_until(const std::function<bool()>& reached) const;
+  [[nodiscard]] bool leads(const consul::SnapshotRequest& request) const;
   void forward(const std::string& address);
   void pass_on_request(Line& leader);
   void pass_on_answer(Line& leader, const std::string& address);
-  void save(const consul::SnapshotRequest& request);
+  void save();
   void restore();
   void time_sessions();
   [[nodiscard]] snapshot::Result<snapshot::Meta> unpack(StateFile& file);

@@ -1,5 +1,6 @@
 #include <plugins/catalog/archive/line.hpp>
 
+#include <thread>
 #include <utility>
 
 namespace switchyard::catalog {
@@ -29,6 +30,20 @@ void Line::finish() {
   static_cast<void>(loops_.post(loop_, [self] {
     if (self->connection_) static_cast<void>(self->connection_.shutdown_write());
   }));
+}
+
+bool Line::wait_until(
+    std::chrono::steady_clock::time_point due, const std::function<bool()>& reached) const {
+  while (!reached()) {
+    throw_if_ended();
+    if (std::chrono::steady_clock::now() >= due) return false;
+    std::this_thread::sleep_for(kLookInterval);
+  }
+  return true;
+}
+
+void Line::throw_if_ended() const {
+  if (ended_) throw Failure{SY_CLOSED, "the connection has ended"};
 }
 
 void Line::end(sy_close_reason reason) {

@@ -51,11 +51,14 @@ public:
   /// What `future` will have; throws as soon as nobody is there to be told.
   template <class Value>
   [[nodiscard]] Value wait(std::future<Value> future) const {
-    constexpr std::chrono::milliseconds kLookInterval{10};
     while (future.wait_for(kLookInterval) != std::future_status::ready)
-      if (ended_) throw Failure{SY_CLOSED, "the connection has ended"};
+      throw_if_ended();
     return future.get();
   }
+
+  /// Whether `reached` says true before `due`; throws as wait().
+  [[nodiscard]] bool
+  wait_until(std::chrono::steady_clock::time_point due, const std::function<bool()>& reached) const;
 
   // Any thread.
 
@@ -67,6 +70,9 @@ private:
   using Operation = std::function<sy_status(sy_connection&, sy_io_done, void*)>;
   using Told = std::promise<Transfer>;
 
+  static constexpr std::chrono::milliseconds kLookInterval{10};
+
+  void throw_if_ended() const;
   std::size_t
   run(const Operation& operation, std::chrono::nanoseconds patience, const Wanted& wanted = {});
   void begin(const Operation& operation, std::chrono::nanoseconds patience, Told told);
