@@ -174,13 +174,14 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   server_.worker().cancel(limit);
   const auto told = end.status.code;
   if (code == peerstream::kOk || told == SY_GRPC_OK || told == SY_GRPC_CANCELLED) co_return code;
-  sessions_.explain(peering.id(), address + ": " + end.status.message);
+  const auto& why = end.status.message;
+  sessions_.explain(peering.id(), why.starts_with(address) ? why : address + ": " + why);
   // As one that knows no such peering has it.
   const bool unknown = told == SY_GRPC_INVALID_ARGUMENT;
   server_.host().log(
       unknown ? SY_LOG_WARN : SY_LOG_INFO,
       "a peer does not go on peer=" + peering.name() + " address=" + address +
-          " code=" + std::to_string(told) + " why=" + end.status.message +
+          " code=" + std::to_string(told) + " why=" + why +
           (unknown ? "; when the peering was deleted there, delete it here, too" : ""));
   co_return static_cast<std::int32_t>(told);
 }
