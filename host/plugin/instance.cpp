@@ -444,8 +444,8 @@ std::size_t Instance::calls() const {
   return state_->interfaces ? state_->interfaces->calls() : 0;
 }
 
-void Instance::end_calls_soon(bool all) {
-  if (calls() != 0) state_->interfaces->end_calls_soon(all);
+void Instance::end_calls_soon(std::uint32_t which) {
+  if (calls() != 0) state_->interfaces->end_calls_soon(which);
 }
 
 void Instance::unbind_lasting() {

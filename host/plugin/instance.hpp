@@ -141,8 +141,8 @@ public:
   /// How many calls of others run through what it has registered with them. Any thread.
   [[nodiscard]] std::size_t calls() const;
 
-  /// Tells these calls that their end is wanted soon: those that can last, or all of them.
-  void end_calls_soon(bool all);
+  /// Tells these calls that their end is wanted soon. `which` as sy_registrar.end_soon.
+  void end_calls_soon(std::uint32_t which);
 
   /// None that can last begins any more. For one that serves, and leaves without a successor.
   void unbind_lasting();

@@ -114,11 +114,11 @@ std::size_t InstanceInterfaces::calls() const {
   return owner_.shared.journal.running(&owner_);
 }
 
-void InstanceInterfaces::end_calls_soon(bool all) {
+void InstanceInterfaces::end_calls_soon(std::uint32_t which) {
   const auto told = call_(
       "end_soon()",
-      [all, owner = &owner_, journal = &owner_.shared.journal](sy_error*) -> sy_status {
-        journal->end_soon(owner, all);
+      [which, owner = &owner_, journal = &owner_.shared.journal](sy_error*) -> sy_status {
+        journal->end_soon(owner, which);
         return SY_OK;
       });
   if (!told) owner_.shared.log.write(owner_.plugin, SY_LOG_ERROR, told.error().text);
@@ -138,6 +138,10 @@ std::optional<std::string> InstanceInterfaces::withdraw() {
   for (const auto& [id, table, minor] : given_) {
     const auto users = owner_.shared.interfaces.revoke(id, plugin_.instance(), deadline);
     if (!users.empty()) return "plugin " + users.front() + " does not let go of " + id;
+  }
+  if (!owner_.shared.journal.registrations_of(&owner_).empty()) { // it may have had no drain
+    unbind_lasting();
+    if (calls() != 0) end_calls_soon(SY_END_NOW);
   }
   return remove_registrations(std::exchange(given_, {}));
 }

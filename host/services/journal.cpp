@@ -331,12 +331,12 @@ std::vector<std::string> Journal::exchange_anyhow(const void* before, const void
   return refused;
 }
 
-void Journal::end_soon(const void* owner, bool all) {
+void Journal::end_soon(const void* owner, std::uint32_t which) {
   for (const auto& registration : state_->select([&](const auto& r) { return r.owner == owner; })) {
     if (registration->calls == 0) continue;
     for (const auto& registrar : state_->registrars_of(registration->id)) {
       if (registrar.table->end_soon != nullptr)
-        registrar.table->end_soon(registrar.provider, registration.get(), all ? 1 : 0);
+        registrar.table->end_soon(registrar.provider, registration.get(), which);
     }
   }
 }

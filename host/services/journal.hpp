@@ -70,9 +70,9 @@ public:
   /// one after the other. A clause for each that is bound nowhere then.
   [[nodiscard]] std::vector<std::string> exchange_anyhow(const void* before, const void* after);
 
-  /// Tells the calls that run through registrations of `owner` that their end is wanted soon: those
-  /// that can last, or all of them.
-  void end_soon(const void* owner, bool all);
+  /// Tells the calls that run through registrations of `owner` that their end is wanted soon.
+  /// `which` as sy_registrar.end_soon.
+  void end_soon(const void* owner, std::uint32_t which);
 
   /// As sy_journal.add. `owner` is whatever identifies the registrant, `name` its name. SY_EXISTS
   /// when somebody has `key` there already; what is kept aside of the same name does not count.

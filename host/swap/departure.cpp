@@ -46,7 +46,7 @@ public:
     deadline_.async_wait([self = shared_from_this()](boost::system::error_code cancelled) {
       if (!cancelled) self->cut();
     });
-    generation_.end_calls_soon(false);
+    generation_.end_calls_soon(SY_END_LASTING);
     // The plugin may say it late, when nobody waits any more, and on any thread.
     generation_.drain(
         static_cast<std::uint64_t>(deadline.time_since_epoch().count()),
@@ -65,7 +65,7 @@ private:
     tell_.expires_after(time);
     tell_.async_wait([self = shared_from_this()](boost::system::error_code cancelled) {
       if (cancelled || self->wanted_.expired() || self->over_) return;
-      self->generation_.end_calls_soon(true);
+      self->generation_.end_calls_soon(SY_END_ALL);
       self->tell_calls_after(std::max(self->limits_.drain_timeout / kTellAgain, kLookInterval));
     });
   }
@@ -82,6 +82,7 @@ private:
 
   void cut() {
     if (wanted_.expired() || over_) return;
+    generation_.end_calls_soon(SY_END_NOW);
     generation_.cut_short(limits_.drain_timeout);
     deadline_.expires_after(limits_.control_timeout);
     deadline_.async_wait([self = shared_from_this()](boost::system::error_code cancelled) {

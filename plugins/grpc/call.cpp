@@ -222,6 +222,11 @@ void Call::cut_if_stuck() noexcept {
       incoming_.call(), GRPC_STATUS_UNAVAILABLE, "the client takes, or sends, nothing", nullptr);
 }
 
+void Call::cut() noexcept {
+  grpc_call_cancel_with_status(
+      incoming_.call(), GRPC_STATUS_UNAVAILABLE, "the service is leaving", nullptr);
+}
+
 /// No cancel ends a send that gRPC has begun to write to a socket that takes nothing.
 void Call::end_connection() const noexcept {
   if (const auto descriptor = descriptor_in(incoming_.peer())) ::shutdown(*descriptor, SHUT_RDWR);

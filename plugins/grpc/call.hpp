@@ -36,6 +36,7 @@ public:
   [[nodiscard]] bool begin_to_ask() noexcept override;
   void ask() noexcept override;
   void cut_if_stuck() noexcept override;
+  void cut() noexcept override;
 
   [[nodiscard]] bool is_unary() const noexcept override { return method_.kind() == SY_GRPC_UNARY; }
 

@@ -65,8 +65,9 @@ public:
     standard_services_.exchange(gone, come);
   }
 
-  void end_soon(const sy_registration* registration, bool all) {
-    live_calls_.ask(all, registration);
+  void end_soon(const sy_registration* registration, std::uint32_t which) {
+    live_calls_.ask(which >= SY_END_ALL, registration);
+    if (which >= SY_END_NOW) live_calls_.cut(registration);
   }
 
   [[nodiscard]] Client& client() noexcept { return client_; }

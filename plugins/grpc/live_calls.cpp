@@ -43,4 +43,13 @@ void LiveCalls::ask(bool unary, const sy_registration* registration) {
   ask_if(unary, [=](const LiveCall& call) { return call.registration() == registration; });
 }
 
+void LiveCalls::cut(const sy_registration* registration) {
+  for (auto& shard : shards_) {
+    const std::lock_guard lock{shard.mutex};
+    for (auto& call : shard.calls) {
+      if (call.registration() == registration) call.cut();
+    }
+  }
+}
+
 } // namespace switchyard::grpc

@@ -26,6 +26,9 @@ public:
   /// this was called three times; a fourth ends its connection. One thread at a time.
   virtual void cut_if_stuck() noexcept = 0;
 
+  /// Ends it for its client, as UNAVAILABLE; its service finds it cancelled.
+  virtual void cut() noexcept = 0;
+
   [[nodiscard]] virtual bool is_unary() const noexcept = 0;
 
   /// Whose method it calls; null: the plugin's own.
@@ -49,6 +52,9 @@ public:
 
   /// The same for calls through `registration` only.
   void ask(bool unary, const sy_registration* registration);
+
+  /// Cuts the calls through `registration`.
+  void cut(const sy_registration* registration);
 
 private:
   template <class Matches>

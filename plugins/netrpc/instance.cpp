@@ -129,7 +129,7 @@ void Instance::exchange(std::span<sy_registration* const> gone, std::span<const 
   throw_unless_taken(endpoints_.exchange(gone, come));
 }
 
-void Instance::end_soon(const sy_registration* registration, bool) {
+void Instance::end_soon(const sy_registration* registration, std::uint32_t) {
   struct Telling {
     Loop& loop;
     const sy_registration* registration;

@@ -54,7 +54,7 @@ public:
   void exchange(std::span<sy_registration* const> gone, std::span<const sy_binding> come);
 
   /// An endpoint that answers at once does so, told or not.
-  void end_soon(const sy_registration* registration, bool all);
+  void end_soon(const sy_registration* registration, std::uint32_t which);
 
   /// As sy_netrpc_endpoints.invoke. Any thread.
   sy_status invoke(std::string_view method, sy_bytes body, sy_netrpc_done done, void* context) {

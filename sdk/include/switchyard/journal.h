@@ -10,6 +10,12 @@ extern "C" {
 
 #define SY_JOURNAL "switchyard.host.journal/1"
 
+/* Which calls sy_registrar.end_soon means; each value includes those before it. With the last the
+ * registrant's time is up: a provider that can fails them for their callers. */
+#define SY_END_LASTING 0u /* those that can last: streams, queries that block */
+#define SY_END_ALL 1u     /* every one; may come again and again */
+#define SY_END_NOW 2u
+
 typedef struct sy_registration sy_registration;
 
 /* What bind and exchange are given; valid until it is unbound. */
@@ -51,9 +57,9 @@ typedef struct sy_registrar {
       sy_error* error);
 
   /* Tells calls that run through the registration, which may have been unbound, that their end is
-   * wanted soon, as a drain of the provider does: those that can last, or every one if `all` is not
-   * 0. NULL: its calls are all short. [control] */
-  void (*end_soon)(void* provider, sy_registration* registration, uint32_t all);
+   * wanted soon, as a drain of the provider does. `which`: SY_END_*. NULL: its calls are all short.
+   * [control] */
+  void (*end_soon)(void* provider, sy_registration* registration, uint32_t which);
 } sy_registrar;
 
 typedef struct sy_journal {

@@ -21,7 +21,7 @@ namespace switchyard {
 /// and as far as it needs them
 ///
 ///     void exchange(std::span<sy_registration* const> gone, std::span<const sy_binding> come);
-///     void end_soon(sy_registration* registration, bool all);
+///     void end_soon(sy_registration* registration, std::uint32_t which);
 ///
 /// with the threads and meanings of sy_registrar. The first and the third report by throwing
 /// Failure; they see no entry that is smaller than an Entry. What the others throw is logged.
@@ -85,9 +85,10 @@ private:
     });
   }
 
-  static void end_soon(void* provider, sy_registration* registration, std::uint32_t all) noexcept {
+  static void
+  end_soon(void* provider, sy_registration* registration, std::uint32_t which) noexcept {
     logged_at_boundary(Plugin<T>::host_of(provider), [&] {
-      Plugin<T>::of(provider).end_soon(registration, all != 0);
+      Plugin<T>::of(provider).end_soon(registration, which);
     });
   }
 };

@@ -12,6 +12,7 @@
 #include <tests/host/broken_plugins/yard.hpp>
 #include <tests/host/swap/lease_holder.hpp>
 #include <tests/host/swap/run_until.hpp>
+#include <tests/host/swap/stubborn_call.hpp>
 
 #include <functional>
 #include <thread>
@@ -102,6 +103,16 @@ protected:
   std::string cannot_bind;
   std::optional<std::string> stuck;
 };
+
+TEST_F(Reloading, EndsTheCallsOfANewPluginWhenItFails) {
+  start({{"clock", "clock"}});
+  write({{"clock", "clock"}, {"alarm", "alarm_well"}});
+  std::optional<StubbornCall> call;
+  before_flip = [&] { call.emplace(yard.services.journal, SY_END_NOW, [] {}); };
+  cannot_bind = "the port is taken";
+  EXPECT_EQ(reload(), cannot_bind);
+  EXPECT_TRUE(set->parting().empty()) << "it is retained";
+}
 
 TEST_F(Reloading, WarnsOfWhatANewVersionLacks) {
   start({{"a", "tag_64"}});

@@ -405,7 +405,7 @@ TEST(Journal, ExchangesTheSetOfARegistrantInOneStepOfEachRegistrar) {
   EXPECT_THAT(first.answers(), ElementsAre(Pair("KV.Get", 2), Pair("KV.List", 2)));
   EXPECT_THAT(second.answers(), ElementsAre(Pair("KV.Get", 2), Pair("KV.List", 2)));
   EXPECT_EQ(journal.running(&old), 1U) << "the call goes on";
-  journal.end_soon(&old, true);
+  journal.end_soon(&old, SY_END_ALL);
   EXPECT_THAT(first.told, ElementsAre(Pair(of_old, 1U)));
   EXPECT_THAT(first.unbound, IsEmpty());
 

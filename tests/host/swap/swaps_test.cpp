@@ -12,6 +12,7 @@
 #include <tests/host/swap/lease_holder.hpp>
 #include <tests/host/swap/policy.hpp>
 #include <tests/host/swap/run_until.hpp>
+#include <tests/host/swap/stubborn_call.hpp>
 
 #include <thread>
 
@@ -406,38 +407,19 @@ TEST_F(Swapping, CutsWhatDoesNotDrain) {
 }
 
 TEST_F(Swapping, TellsAllCallsBeforeTheCutAlthoughTheirRegistrantIsNotDone) {
-  struct Caller {
-    const Instance& called;
-    sy_registration* through = nullptr;
-    std::optional<bool> told_before_the_cut{};
-  };
-
-  static constexpr sy_registrar kRegistrar{
-      .struct_size = sizeof(sy_registrar),
-      .reserved = 0,
-      .bind = [](void* self, sy_registration* bound, auto...) -> sy_status {
-        static_cast<Caller*>(self)->through = bound;
-        return Journal::enter(bound);
-      },
-      .unbind = [](auto...) {},
-      .exchange = [](auto...) -> sy_status { return SY_OK; },
-      .end_soon =
-          [](void* self, sy_registration*, std::uint32_t all) {
-            if (all == 0) return;
-            auto& caller = *static_cast<Caller*>(self);
-            caller.told_before_the_cut = caller.called.forced().empty();
-            Journal::leave(caller.through);
-          }};
   yard.config.swap.window = 0ms;
   yard.config.limits.drain_timeout = 10ms;
   start({"clock", "alarm_drains_in_abort"});
   auto& registrant = plugin("alarm_drains_in_abort");
-  Caller caller{registrant.serving()};
-  ASSERT_THAT(yard.services.journal.attach("test.clock/1", &kRegistrar, &caller), IsEmpty());
-  EXPECT_EQ(answer(swaps->swap("alarm_drains_in_abort", "")), "");
-  run_until(*context, [&] { return registrant.leaving().empty(); });
-  EXPECT_EQ(caller.told_before_the_cut, true);
-  yard.services.journal.detach("test.clock/1", &caller);
+  for (const auto which : {SY_END_ALL, SY_END_NOW}) {
+    const auto& called = registrant.serving();
+    bool before_the_cut = false;
+    const StubbornCall call{
+        yard.services.journal, which, [&] { before_the_cut = called.forced().empty(); }};
+    EXPECT_EQ(answer(swaps->swap("alarm_drains_in_abort", "")), "");
+    run_until(*context, [&] { return registrant.leaving().empty(); });
+    EXPECT_TRUE(before_the_cut) << which;
+  }
 }
 
 TEST_F(Swapping, SpreadsTheShareOfACanaryEvenly) {

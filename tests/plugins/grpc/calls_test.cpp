@@ -389,6 +389,25 @@ TEST_F(GrpcCalls, TellsOfACancelledCall) {
   EXPECT_EQ(stream->Finish().error_code(), StatusCode::CANCELLED);
 }
 
+TEST_F(GrpcCalls, CutsTheCallsOfAServiceWhoseTimeIsUp) {
+  Client::Context context;
+  const auto stream = client->open(context, kBidi);
+  auto* const call = service.take().call;
+  Operation receiving;
+  ASSERT_EQ(call->api->receive(call, &Operation::received, &receiving), SY_OK);
+  services().registrar.end_soon(instance, journal.find("test.Service"), SY_END_ALL);
+  service.cancelled(1);
+  ASSERT_EQ(call->api->send(call, bytes("goes on"), nullptr, nullptr), SY_OK);
+  EXPECT_EQ(read(*stream), "goes on");
+
+  services().registrar.end_soon(instance, journal.find("test.Service"), SY_END_NOW);
+  EXPECT_EQ(read(*stream), std::nullopt);
+  EXPECT_EQ(stream->Finish().error_code(), StatusCode::UNAVAILABLE);
+  EXPECT_NE(receiving.wait().status, SY_OK);
+  finish(call, SY_GRPC_OK);
+  service.ended(1);
+}
+
 TEST_F(GrpcCalls, TellsOfADeadline) {
   Client::Context context;
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds{2});
