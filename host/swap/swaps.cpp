@@ -61,6 +61,14 @@ bool lacks_process(const Instance& generation) {
   return process && !process->serves;
 }
 
+/// What a generation that leaves still has.
+std::string waited_for(const Instance& generation) {
+  auto text = std::to_string(generation.services().connections) + " connections";
+  if (const auto calls = generation.calls(); calls != 0)
+    text += " and " + std::to_string(calls) + " calls through other plugins";
+  return text;
+}
+
 void warn(json::object& answer, std::string_view sentence) {
   answer.emplace("warnings", json::array{}).first->value().as_array().emplace_back(sentence);
 }
@@ -490,9 +498,7 @@ SwapStanding Swaps::State::standing(const Generations& plugin) const {
   for (const auto& generation : plugin.leaving()) {
     const auto state = generation->state();
     if (state != PluginState::Draining && state != PluginState::Quiesced) continue;
-    standing.leaving.push_back(
-        said(*generation) + ": " + std::to_string(generation->services().connections) +
-        " connections");
+    standing.leaving.push_back(said(*generation) + ": " + waited_for(*generation));
   }
   if (plugin.serving().state() == PluginState::Serving) {
     standing.registered_for_good =

@@ -422,6 +422,19 @@ TEST_F(Swapping, TellsAllCallsBeforeTheCutAlthoughTheirRegistrantIsNotDone) {
   }
 }
 
+TEST_F(Swapping, NamesTheCallsThatKeepAGeneration) {
+  yard.config.swap.window = 0ms;
+  yard.config.swap.generations = 2;
+  yard.config.limits.drain_timeout = 10ms;
+  start({"clock", "alarm_well"});
+  const StubbornCall call{yard.services.journal, SY_END_NOW, [] {}};
+  EXPECT_EQ(answer(swaps->swap("alarm_well", "")), "");
+  EXPECT_THAT(
+      answer(swaps->swap("alarm_well", "")),
+      HasSubstr("generation 1: 0 connections and 1 calls through other plugins"));
+  run_until(*context, [&] { return plugin("alarm_well").leaving().empty(); });
+}
+
 TEST_F(Swapping, SpreadsTheShareOfACanaryEvenly) {
   yard.config.swap.window = 0ms;
   start({"one", "tag_64"});
