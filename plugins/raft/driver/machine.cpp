@@ -74,19 +74,21 @@ Machine::View::write(SnapshotWriter& into, const std::atomic<bool>& cancelled, s
   struct Into {
     SnapshotWriter& writer;
     const std::atomic<bool>& cancelled;
+    const std::atomic<bool>& unbound;
     boost::system::error_code failed{};
-  } target{into, cancelled};
+  } target{into, cancelled, machine_->unbound_};
 
   const sy_raft_sink sink{
       sizeof sink, 0, &target, [](const sy_raft_sink* self, sy_bytes bytes) -> sy_status {
         auto& to = *static_cast<Into*>(self->provider_data);
-        if (to.cancelled) return SY_CANCELLED;
+        if (to.cancelled || to.unbound) return SY_CANCELLED;
         if (const auto done = to.writer.write(view(bytes)); !done) to.failed = done.error();
         return to.failed ? SY_INTERNAL : SY_OK;
       }};
   auto why = make_error();
   const auto& entry = machine_->entry_;
   const auto status = said(entry.write(entry.context, view_, &sink, &why), why, error);
+  if (machine_->unbound_) return error = kGone, SY_REVOKED;
   if (!target.failed) return status;
   error = target.failed.message();
   return SY_INTERNAL;
@@ -102,13 +104,14 @@ sy_status Machine::restore(
   struct From {
     SnapshotReader reader;
     const std::atomic<bool>& cancelled;
+    const std::atomic<bool>& unbound;
     boost::system::error_code failed{};
-  } origin{SnapshotReader{file}, cancelled};
+  } origin{SnapshotReader{file}, cancelled, unbound_};
 
   const sy_raft_source source{
       sizeof source, 0, &origin, [](const sy_raft_source* self, sy_bytes* bytes) -> sy_status {
         auto& from = *static_cast<From*>(self->provider_data);
-        if (from.cancelled) return SY_CANCELLED;
+        if (from.cancelled || from.unbound) return SY_CANCELLED;
         const auto next = from.reader.next();
         if (!next) {
           from.failed = next.error();
@@ -120,8 +123,9 @@ sy_status Machine::restore(
   auto why = make_error();
   const auto status =
       said(entry_.restore(entry_.context, file->meta().index, &source, &why), why, error);
-  if (!origin.failed) return status;
+  if (!origin.failed && !unbound_) return status;
   if (status == SY_OK) restored(false);
+  if (!origin.failed) return error = kGone, SY_REVOKED;
   error = file->name() + ": " + origin.failed.message();
   return SY_INTERNAL;
 }

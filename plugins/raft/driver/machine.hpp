@@ -32,6 +32,10 @@ public:
     return (entry_.flags & SY_RAFT_PERSISTENT) != 0;
   }
 
+  /// It is bound no more: a restore() or a write() that is under way is told to give up, and says
+  /// SY_REVOKED. Any thread.
+  void unbound() const noexcept { unbound_ = true; }
+
   /// The last entry that is in its state; nullopt: it is leaving.
   [[nodiscard]] std::optional<std::uint64_t> applied() const;
 
@@ -76,6 +80,7 @@ private:
   const sy_journal& journal_;
   sy_registration* registration_;
   const sy_raft_machine entry_;
+  mutable std::atomic<bool> unbound_ = false;
 };
 
 } // namespace switchyard::raft

@@ -139,7 +139,7 @@ void Node::let_go() {
     calls_.finish_all(
         SY_CANCELLED,
         quiet_ ? "this version of raft is being replaced; whether it happens after all is unknown"
-               : "the server is stopping",
+               : "raft is stopping",
         effects.finished);
     new_calls_.clear();
     snapshot_calls_.clear();
@@ -336,6 +336,7 @@ void Node::exchange(
     throw Failure{SY_EXISTS, "another state machine is registered already"};
   }
   if (!leaves && !come) return;
+  if (leaves) machine_->unbound();
   if (leaves && come && !closed()) {
     if (auto machine = Machine::held(machine_)) displaced_.push_back(std::move(machine));
   }

@@ -68,7 +68,9 @@ public:
       *view = self;
       return SY_OK;
     };
-    entry.write = [](void*, void*, const sy_raft_sink* sink, sy_error*) -> sy_status {
+    entry.write = [](void* self, void*, const sy_raft_sink* sink, sy_error*) -> sy_status {
+      book(self).writes = true;
+      const std::lock_guard idle{book(self).writing};
       return sink->write(sink, {"book", 4});
     };
     entry.release = [](void*, void*) {};
@@ -84,6 +86,7 @@ public:
           }
           book(self).applies = true;
           const std::lock_guard idle{book(self).busy};
+          book(self).read_on = source->read(source, &bytes);
           if (book(self).taken == "no book") return fill(error, SY_INVALID, "this is no book");
           book(self).has_two = true;
           return sy_status{SY_OK};
@@ -117,6 +120,10 @@ public:
   /// Nor are apply() and restore().
   std::mutex busy;
   std::atomic<bool> applies = false; ///< apply() or restore() has been called
+  /// Nor is write().
+  std::mutex writing;
+  std::atomic<bool> writes = false;       ///< write() has been called
+  std::atomic<sy_status> read_on = SY_OK; ///< what restore() has heard last, after `busy`
   std::atomic<bool> leaving = false;
   std::atomic<int> visits = 0; ///< that have not ended: it could not leave
   sy_status says = SY_OK;      ///< to every command

@@ -59,6 +59,35 @@ TEST_F(RaftNode, BringsAnotherStateMachineToWhereTheLogIs) {
   EXPECT_FALSE(two.is_placed());
 }
 
+/// Or the one that comes back would wait for the end of a restore that nobody needs.
+TEST_F(RaftNode, CancelsTheRestoreOfAStateMachineThatIsTakenBack) {
+  lead_with_one();
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  std::unique_lock held{two.busy};
+  auto* gone = one.registration();
+  node->exchange(std::span{&gone, 1}, two.machine());
+  ASSERT_TRUE(comes([&] { return two.applies.load(); }));
+  gone = two.registration();
+  node->exchange(std::span{&gone, 1}, one.machine());
+  held.unlock();
+  EXPECT_EQ(apply("b"), "2");
+  EXPECT_EQ(two.read_on, SY_CANCELLED);
+  EXPECT_EQ(two.restored().second, 0U) << "it has kept a part";
+}
+
+TEST_F(RaftNode, CancelsTheSnapshotOfAStateMachineThatIsReplaced) {
+  lead_with_one();
+  std::unique_lock held{one.writing};
+  auto taken = begin_call(Call::Snapshot{});
+  ASSERT_TRUE(comes([&] { return one.writes.load(); }));
+  auto* gone = one.registration();
+  node->exchange(std::span{&gone, 1}, two.machine());
+  held.unlock();
+  EXPECT_EQ(taken.get().status, SY_AGAIN);
+  EXPECT_EQ(apply("b"), "2");
+  EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+}
+
 /// Whoever asks whether it is up to date is told when the new one is, and the old one knows that it
 /// is not.
 TEST_F(RaftNode, LetsReadersWaitForTheStateMachineThatComes) {
