@@ -94,6 +94,16 @@ class Archives(Clustered):
         (member,) = self.cluster(3, started=1)
         self.assertEqual(ask(member.at, AllowStale=True)[0]["Error"], b"No cluster leader")
 
+    def test_who_waits_for_a_leader_holds_up_neither_a_stale_save_nor_the_end(self):
+        (member,) = self.cluster(3, started=1, catalog={"rpc_hold_timeout": "5m"})
+        for _ in range(6):
+            waiting = self.enterContext(socket.create_connection(split(member.at), LIMIT))
+            waiting.sendall(b"\x05" + pack({"AllowStale": False, "Datacenter": "dc1", "Op": 0, "Token": ""}))
+            waiting.shutdown(socket.SHUT_WR)
+        self.assertEqual(ask(member.at, AllowStale=True)[0]["Error"], b"No cluster leader")
+        member.server.stop()
+        self.assertNotIn("was cut", member.server.log)
+
     def test_a_consul_reads_it(self):
         if not consul.BINARY:
             self.skipTest("CONSUL_BINARY names no Consul")

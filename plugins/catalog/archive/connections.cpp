@@ -93,8 +93,17 @@ sy_status ArchiveConnections::serve(Connection& offered) {
   if (lines_.size() >= kConnectionsMax) return SY_LIMIT;
   const auto line = std::make_shared<Line>(loops_, std::move(offered));
   lines_.insert(line);
-  workers_.post([this, line] { end(line, Dialogue{server_, *this, *line}.hold()); });
+  ++dialogues_;
+  workers_.post([this, line] {
+    const auto reason = Dialogue{server_, *this, *line}.hold();
+    --dialogues_;
+    end(line, reason);
+  });
   return SY_OK;
+}
+
+bool ArchiveConnections::crowded() const noexcept {
+  return dialogues_ > kThreads;
 }
 
 void ArchiveConnections::end(const std::shared_ptr<Line>& line, sy_close_reason reason) {

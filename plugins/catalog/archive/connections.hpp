@@ -9,6 +9,7 @@
 #include <plugins/catalog/cluster/outstanding.hpp>
 #include <plugins/catalog/server.hpp>
 
+#include <atomic>
 #include <functional>
 #include <future>
 #include <memory>
@@ -45,6 +46,9 @@ public:
   /// Moves the connection out of `offered`, or says why not. [loop]
   [[nodiscard]] sy_status serve(Connection& offered);
 
+  /// A connection waits for a thread. Any thread.
+  [[nodiscard]] bool crowded() const noexcept;
+
   /// A connection to the server at `address` that speaks this protocol; to be given to end().
   /// Throws Failure. [a thread of this]
   [[nodiscard]] std::shared_ptr<Line> dial(const std::string& address);
@@ -72,7 +76,8 @@ private:
   const Loops loops_;
   const InterfaceHandle<sy_raft_restore> restore_;
   Workers workers_;
-  Outstanding outstanding_; ///< what raft has still to say
+  Outstanding outstanding_;                ///< what raft has still to say
+  std::atomic<std::size_t> dialogues_ = 0; ///< that are held, or wait for a thread
   std::mutex mutex_;
   bool open_ = false;
   bool closed_ = false;       ///< unlike one that leaves, it lets no dialogue come to its end

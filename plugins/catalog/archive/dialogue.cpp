@@ -127,8 +127,15 @@ void Dialogue::follow(const consul::SnapshotRequest& request) {
 }
 
 /// As long as a call is held without a leader. A swap of raft, or of this plugin, looks like that.
+/// Who waits for this thread may need no leader: a stale save is the backup of an outage.
 bool Dialogue::held_until(const std::function<bool()>& reached) const {
-  return client_.wait_until(steady_clock::now() + server_.config().rpc_hold_timeout, reached);
+  const auto due = steady_clock::now() + server_.config().rpc_hold_timeout;
+  while (!reached()) {
+    if (steady_clock::now() >= due || !server_.router().holds() || connections_.crowded())
+      return false;
+    client_.pause();
+  }
+  return true;
 }
 
 /// For a save it must have all that was acknowledged; a restore needs nothing of the old state.

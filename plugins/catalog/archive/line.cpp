@@ -32,14 +32,9 @@ void Line::finish() {
   }));
 }
 
-bool Line::wait_until(
-    std::chrono::steady_clock::time_point due, const std::function<bool()>& reached) const {
-  while (!reached()) {
-    throw_if_ended();
-    if (std::chrono::steady_clock::now() >= due) return false;
-    std::this_thread::sleep_for(kLookInterval);
-  }
-  return true;
+void Line::pause() const {
+  std::this_thread::sleep_for(kLookInterval);
+  throw_if_ended();
 }
 
 void Line::throw_if_ended() const {

@@ -56,9 +56,8 @@ public:
     return future.get();
   }
 
-  /// Whether `reached` says true before `due`; throws as wait().
-  [[nodiscard]] bool
-  wait_until(std::chrono::steady_clock::time_point due, const std::function<bool()>& reached) const;
+  /// Waits a moment; throws as wait().
+  void pause() const;
 
   // Any thread.
 

@@ -64,6 +64,8 @@ public:
   /// It drains, and netrpc may send nothing any more: clients are to ask elsewhere, at once.
   void hold_no_more() noexcept { holds_ = false; }
 
+  [[nodiscard]] bool holds() const noexcept { return holds_; }
+
   /// The call could not be answered here, as another server leads or none: decides again soon, for
   /// as long as calls are held.
   void again(CallPointer call, Terms terms, Here here);
