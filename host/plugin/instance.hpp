@@ -52,6 +52,11 @@ enum class PluginState : std::uint8_t {
   return state == Canary || state == Serving || state == Warm || state == Draining;
 }
 
+/// Whether a generation in `state` has started and has not stopped.
+[[nodiscard]] constexpr bool is_at_work(PluginState state) noexcept {
+  return state >= PluginState::Started && state <= PluginState::Draining;
+}
+
 /// Where the file of `plugin` is: a bare name is looked for in host.plugin_dir and nowhere else.
 [[nodiscard]] std::string source_of(const HostConfig& host, const PluginConfig& plugin);
 

@@ -360,8 +360,8 @@ void PluginSet::part(const Generations& joined) {
   auto& joining = state_->joining;
   const auto found = std::ranges::find(joining, &joined, [](const auto& one) { return one.get(); });
   BOOST_ASSERT(found != joining.end());
-  (*found)->serving().stop();
-  if ((*found)->retained() != 0) state_->parting.push_back(std::move(*found));
+  if (joined.retained() != 0 || is_at_work(joined.serving().state()))
+    state_->parting.push_back(std::move(*found));
   joining.erase(found);
 }
 

@@ -63,7 +63,7 @@ public:
   /// A plugin that the configuration does not have yet. It is not among plugins() before follow().
   Generations& join(const PluginConfig& plugin);
 
-  /// Ends a plugin that has joined.
+  /// Forgets a plugin that has joined and was stopped; one that still leaves is parting() now.
   void part(const Generations& joined);
 
   /// The configuration, which the set refers to, has changed: plugins() become parallel to its

@@ -129,6 +129,7 @@ private:
   OrRefusal<void> hand_over(Fresh& fresh);
   void leave();
   std::string undo(const std::string& why);
+  bool turn_clients_away();
   void finish();
 
   [[nodiscard]] PluginSet& plugins() const { return reloads_.around.plugins.plugins; }
@@ -532,9 +533,15 @@ std::string Reloads::Reload::undo(const std::string& why) {
   for (const auto& plugin : plugins().plugins()) { // one that joins may have come in its place
     if (plugin->serving().state() == PluginState::Serving) plugin->serving().reclaim_leases();
   }
+  const auto called = turn_clients_away();
   for (auto fresh = fresh_.rbegin(); fresh != fresh_.rend(); ++fresh) {
     auto& plugin = *fresh->plugin;
     if (fresh->joins) {
+      if (called && is_at_work(fresh->generation->state())) {
+        reloads_.depart(plugin, *fresh->generation);
+      } else {
+        fresh->generation->stop();
+      }
       plugins().part(plugin);
     } else if (fresh->hand_over) {
       const auto refusal = refuse(RefusalCode::NotReloaded, plugin.name(), {why});
@@ -545,6 +552,18 @@ std::string Reloads::Reload::undo(const std::string& why) {
     }
   }
   return lost;
+}
+
+/// Those that join are called through what they have registered. True when such a call is left:
+/// then they need a drain, all of them, for it may wait for another one.
+bool Reloads::Reload::turn_clients_away() {
+  bool called = false;
+  for (const auto& fresh : fresh_) {
+    if (!fresh.joins || !is_at_work(fresh.generation->state())) continue;
+    fresh.generation->unbind_lasting();
+    called |= fresh.generation->calls() != 0;
+  }
+  return called;
 }
 
 void Reloads::Reload::abandon(const std::string& why) {

@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import random
+import shutil
 import signal
 import ssl
 import subprocess
@@ -19,10 +20,12 @@ import uuid
 
 from catalog_nodes import CLIENT, LIMIT, SOAK, Clustered  # first: it says where the others are
 import wire
+from callers import Callers
 from certificates import Authority, client_context
 from process import freeze
 from raft_nodes import until
 from server import command, configuration
+from swap import VERSIONS
 
 sys.path.insert(0, str(pathlib.Path(__file__).with_name("dialogues")))
 
@@ -130,6 +133,29 @@ class Catalog(Clustered):
         until(member.serves, "the version before, once more")
         self.assertIn("catalog", reload(directory + "/."))
         until(member.serves, "the next version")
+
+    def test_a_reload_that_fails_takes_it_away_again_though_it_is_called(self):
+        (member,) = self.cluster(3, started=1, catalog={"rpc_hold_timeout": "60s"})  # every call waits for a leader
+        server, netrpc = member.server, {"netrpc": member.plugins["netrpc"]}
+        names = lambda: [plugin["name"] for plugin in server.status()["plugins"]]
+
+        def reload(plugins, **expected):
+            listeners = [{"name": "server", "address": member.at}]
+            server.file.write_text(configuration(server.file.parent, listeners=listeners, plugins=plugins, swap={"trial_timeout": "3s"}))
+            return command("reload", "--socket", server.socket, **expected)
+
+        reload(netrpc)
+        until(lambda: names() == ["netrpc"], "raft and catalog have left")
+        silent = pathlib.Path(shutil.copy(VERSIONS / "swapped_no_answer.so", server.file.parent))
+        silent.chmod(0o755)
+        write = {"Op": "set", "DirEnt": {"Key": "any"}}
+        writers = Callers(lambda: self.ask(member, "KVS.Apply", write), 2, 0.01)
+        try:
+            self.assertIn("did not answer a trial", reload({**member.plugins, "zz": {"library": silent}}, expected=1))
+        finally:
+            writers.end()
+        until(lambda: names() == ["netrpc"], "nothing of them is left")
+        reload(member.plugins)  # their directories are free
 
     def swapped_under_load(self, plugin):
         (member,) = self.cluster(1)

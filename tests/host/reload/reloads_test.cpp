@@ -104,14 +104,17 @@ protected:
   std::optional<std::string> stuck;
 };
 
-TEST_F(Reloading, EndsTheCallsOfANewPluginWhenItFails) {
+TEST_F(Reloading, DrainsANewPluginThatIsCalledWhenItFails) {
   start({{"clock", "clock"}});
+  yard.config.limits.drain_timeout = 10ms;
   write({{"clock", "clock"}, {"alarm", "alarm_well"}});
   std::optional<StubbornCall> call;
-  before_flip = [&] { call.emplace(yard.services.journal, SY_END_NOW, [] {}); };
+  before_flip = [&] { call.emplace(yard.services.journal, SY_END_LASTING, [] {}); };
   cannot_bind = "the port is taken";
   EXPECT_EQ(reload(), cannot_bind);
-  EXPECT_TRUE(set->parting().empty()) << "it is retained";
+  ASSERT_EQ(set->parting().size(), 1U);
+  EXPECT_EQ(set->parting().front()->serving().state(), PluginState::Draining);
+  run_until(*context, [&] { return set->parting().empty(); });
 }
 
 TEST_F(Reloading, WarnsOfWhatANewVersionLacks) {

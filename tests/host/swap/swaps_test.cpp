@@ -422,6 +422,14 @@ TEST_F(Swapping, TellsAllCallsBeforeTheCutAlthoughTheirRegistrantIsNotDone) {
   }
 }
 
+TEST_F(Swapping, EndsTheCallsOfOneThatIsStoppedWithoutADrain) {
+  start({"clock", "alarm_well"});
+  const StubbornCall call{yard.services.journal, SY_END_NOW, [] {}};
+  auto& called = plugin("alarm_well").serving();
+  called.stop();
+  EXPECT_EQ(called.state(), PluginState::Unloaded) << called.why();
+}
+
 TEST_F(Swapping, NamesTheCallsThatKeepAGeneration) {
   yard.config.swap.window = 0ms;
   yard.config.swap.generations = 2;
