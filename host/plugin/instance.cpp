@@ -525,7 +525,7 @@ void Instance::give_up(const std::string& reason) {
 void Instance::drain(std::uint64_t deadline, std::function<void()> done) {
   auto& s = *state_;
   if (s.state == PluginState::Draining) return s.drain_end->tell(std::move(done));
-  if (!has_clients(s.state)) return done();
+  if (!has_clients(s.state) && s.state != PluginState::Started) return done();
   s.state = PluginState::Draining;
   s.services->draining = true;
   s.services->cancel_dials();

@@ -183,7 +183,7 @@ public:
   /// connections in this process are closed.
   void give_up(const std::string& reason);
 
-  /// Canary, Serving or Warm → Draining. From now on connection_opened() of its services says no.
+  /// Started and active, Canary, Serving or Warm → Draining: connection_opened() says no from now.
   /// `done` is called once, on any thread, perhaps from inside; for one that drains already, too.
   /// `deadline` as sy_loops.now().
   void drain(std::uint64_t deadline, std::function<void()> done);

@@ -64,8 +64,9 @@ struct Reloads::State {
   std::shared_ptr<Reload> current{};
   std::shared_ptr<const int> wanted = std::make_shared<const int>(0); ///< null: the server ends
 
-  void depart(Generations& plugin, Instance& generation) const {
-    host::depart(around.plugins, plugin, generation, wanted);
+  void depart(
+      Generations& plugin, Instance& generation, std::function<void()> stopped = [] {}) const {
+    host::depart(around.plugins, plugin, generation, wanted, std::move(stopped));
   }
 };
 
@@ -128,7 +129,7 @@ private:
   OrRefusal<void> prove(Instance& generation, Clock::duration paused = {}) const;
   OrRefusal<void> hand_over(Fresh& fresh);
   void leave();
-  std::string undo(const std::string& why);
+  std::string undo(const std::string& why, const std::shared_ptr<Reload>& next = nullptr);
   bool turn_clients_away();
   void finish();
 
@@ -164,6 +165,7 @@ private:
   std::vector<std::string> named_; ///< plugins of which the file names, now, what was swapped in
   std::map<std::string, std::string> staying_; ///< plugins whose other bytes have failed, and why
   RouteTable routes_;
+  std::size_t waits_for_ = 0; ///< plugins that the attempt before had added, and that still drain
   bool over_ = false;
 };
 
@@ -196,11 +198,11 @@ bool Reloads::Reload::begin_anew_without_the_unasked(const Step& failed, const s
   }
   if (staying == staying_) return false;
   over_ = true;
-  static_cast<void>(undo(why)); // nobody has let go
   const auto next = std::make_shared<Reload>(reloads_, swapped_, dry_run_, reply_);
   next->staying_ = std::move(staying);
+  static_cast<void>(undo(why, next)); // nobody has let go
   reloads_.current = next;
-  next->begin();
+  if (next->waits_for_ == 0) next->begin();
   return true;
 }
 
@@ -517,8 +519,9 @@ void Reloads::Reload::leave() {
 }
 
 /// Those that have changed hands have them again, and what is new goes: consumers before providers.
-/// A sentence when one that serves has let go and cannot go on.
-std::string Reloads::Reload::undo(const std::string& why) {
+/// A sentence when one that serves has let go and cannot go on. `next` begins when the last of
+/// those that drain has gone, if any does.
+std::string Reloads::Reload::undo(const std::string& why, const std::shared_ptr<Reload>& next) {
   std::string lost;
   for (auto fresh = changed_.rbegin(); fresh != changed_.rend(); ++fresh) {
     auto& plugin = *(*fresh)->plugin;
@@ -538,7 +541,10 @@ std::string Reloads::Reload::undo(const std::string& why) {
     auto& plugin = *fresh->plugin;
     if (fresh->joins) {
       if (called && is_at_work(fresh->generation->state())) {
-        reloads_.depart(plugin, *fresh->generation);
+        if (next) ++next->waits_for_;
+        reloads_.depart(plugin, *fresh->generation, [next] {
+          if (next && --next->waits_for_ == 0) next->begin();
+        });
       } else {
         fresh->generation->stop();
       }

@@ -144,18 +144,25 @@ class Catalog(Clustered):
             server.file.write_text(configuration(server.file.parent, listeners=listeners, plugins=plugins, swap={"trial_timeout": "3s"}))
             return command("reload", "--socket", server.socket, **expected)
 
+        def last(version):
+            file = server.file.with_name("zz.so")
+            shutil.copy(VERSIONS / f"swapped_{version}.so", file)
+            file.chmod(0o755)
+            return {"zz": {"library": file}}
+
         reload(netrpc)
         until(lambda: names() == ["netrpc"], "raft and catalog have left")
-        silent = pathlib.Path(shutil.copy(VERSIONS / "swapped_no_answer.so", server.file.parent))
-        silent.chmod(0o755)
         write = {"Op": "set", "DirEnt": {"Key": "any"}}
         writers = Callers(lambda: self.ask(member, "KVS.Apply", write), 2, 0.01)
-        try:
-            self.assertIn("did not answer a trial", reload({**member.plugins, "zz": {"library": silent}}, expected=1))
-        finally:
-            writers.end()
+        self.addCleanup(writers.end)
+        self.addCleanup(member.kill)  # first: their last calls wait
+        self.assertIn("did not answer a trial", reload(member.plugins | last("no_answer"), expected=1))
         until(lambda: names() == ["netrpc"], "nothing of them is left")
-        reload(member.plugins)  # their directories are free
+
+        reload(netrpc | last("answers"))
+        # Nobody has asked for these bytes: it begins anew without them, and finds the directories free.
+        self.assertIn("did not answer a trial", reload(member.plugins | last("no_answer")))
+        self.assertCountEqual(names(), [*member.plugins, "zz"])
 
     def swapped_under_load(self, plugin):
         (member,) = self.cluster(1)

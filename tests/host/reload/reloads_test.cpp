@@ -107,14 +107,16 @@ protected:
 TEST_F(Reloading, DrainsANewPluginThatIsCalledWhenItFails) {
   start({{"clock", "clock"}});
   yard.config.limits.drain_timeout = 10ms;
-  write({{"clock", "clock"}, {"alarm", "alarm_well"}});
-  std::optional<StubbornCall> call;
-  before_flip = [&] { call.emplace(yard.services.journal, SY_END_LASTING, [] {}); };
+  const StubbornCall call{yard.services.journal, SY_END_LASTING, [] {}};
   cannot_bind = "the port is taken";
-  EXPECT_EQ(reload(), cannot_bind);
-  ASSERT_EQ(set->parting().size(), 1U);
-  EXPECT_EQ(set->parting().front()->serving().state(), PluginState::Draining);
-  run_until(*context, [&] { return set->parting().empty(); });
+  for (const auto& [fixture, why] :
+       {std::pair{"alarm_well", "the port is taken"}, {"alarm", "health() failed"}}) {
+    write({{"clock", "clock"}, {"alarm", fixture}});
+    EXPECT_THAT(reload(), testing::HasSubstr(why));
+    ASSERT_EQ(set->parting().size(), 1U);
+    EXPECT_EQ(set->parting().front()->serving().state(), PluginState::Draining);
+    run_until(*context, [&] { return set->parting().empty(); });
+  }
 }
 
 TEST_F(Reloading, WarnsOfWhatANewVersionLacks) {
