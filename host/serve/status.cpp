@@ -147,9 +147,12 @@ json::object Server::status() const {
 }
 
 std::optional<json::object> Server::plugin_status(std::string_view name) const {
-  const auto* plugin = plugins_->find(name);
-  if (plugin == nullptr) return std::nullopt;
-  return described(*plugin);
+  if (const auto* plugin = plugins_->find(name)) return described(*plugin);
+  const auto& parting = plugins_->parting();
+  const auto last = std::find_if(
+      parting.rbegin(), parting.rend(), [name](const auto& each) { return each->name() == name; });
+  if (last == parting.rend()) return std::nullopt;
+  return described(**last);
 }
 
 /// With what went wrong last, which may be long ago.

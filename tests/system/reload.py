@@ -131,6 +131,15 @@ class Follows(Reload):
         self.reload(server)
         self.pings(server.address)
 
+    def test_why_knows_a_plugin_until_it_has_left(self):
+        server = self.start(plugins={**NETRPC, **swapped("hang_in_drain")}, limits={"drain_timeout": "3s", "control_timeout": "4s"})
+        why = "plugin", "why", "swapped", "--socket", server.socket
+        self.write(server, plugins=NETRPC)
+        self.reload(server)
+        self.assertIn("swapped: draining", command(*why))
+        self.assertTrue(settles(lambda: set(self.plugins(server)) == {"netrpc"}))
+        self.assertIn("no plugin is named", command(*why, expected=1))
+
     def test_a_plugin_that_goes_while_a_swapped_generation_drains(self):
         server = self.start(plugins={**NETRPC, **swapped("hang_in_drain")}, limits={"drain_timeout": "2s"}, swap={"window": "100ms"})
         command("plugin", "swap", "swapped", version("swapped_good"), "--socket", server.socket)
