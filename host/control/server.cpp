@@ -116,7 +116,9 @@ void ControlServer::Client::lift_limit() {
 net::awaitable<std::pair<json::object, bool>>
 ControlServer::Client::next_line(std::shared_ptr<Client> client) {
   auto& state = *client->reply.state_;
-  state.news = [client] { client->news.cancel(); };
+  state.news = [weak = std::weak_ptr{client}] {
+    if (const auto waiting = weak.lock()) waiting->news.cancel();
+  };
   while (state.lines.empty()) {
     client->news.expires_after(kLookInterval);
     co_await client->news.async_wait(kResult);
