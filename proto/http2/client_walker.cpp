@@ -59,7 +59,7 @@ std::optional<ClientWalker::Fault> ClientWalker::from_server(std::span<const std
     } else {
       break; // within a header
     }
-    if (server_.payload_left == 0 && ends_call(header)) open_.erase(header.stream);
+    if (!fault_ && server_.payload_left == 0 && ends_call(header)) open_.erase(header.stream);
   }
   return fault_;
 }
