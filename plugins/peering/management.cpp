@@ -153,7 +153,8 @@ Management::generate_token(messages::GenerateTokenRequest request) const {
     co_return GrpcStatus{SY_GRPC_UNAVAILABLE, std::move(outdated), {}};
   for (const auto& address : request.serverexternaladdresses())
     if (!settings::can_be_advertised(address))
-      co_return invalid(address + " is not a valid peering server address");
+      co_return invalid(
+          address + " is not a valid peering server address: name the host:port to be dialled");
   messages::PeeringWriteRequest write;
   auto& peering = *write.mutable_peering() = record_of(server_, request.peername());
   if (dials(peering))
