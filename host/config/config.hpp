@@ -28,7 +28,7 @@ struct HostConfig {
   std::string data_dir = "data";
   std::string plugin_dir;         ///< where a bare library name is looked for; nowhere else
   std::string control_socket;     ///< empty: control.sock in data_dir
-  std::uint32_t loops = 0;        ///< 0: one per core
+  std::uint32_t loops = 0;        ///< 0: one per core that it may run on
   std::string log_level = "info"; ///< trace, debug, info, warn or error
   OnPluginFailure on_plugin_failure = OnPluginFailure::Exit;
   std::vector<std::string> trusted_keys; ///< Ed25519, PEM files; not empty: plugins are signed

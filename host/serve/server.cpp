@@ -1,6 +1,7 @@
 #include <host/config/rules.hpp>
 #include <host/isolate/stand_in.hpp>
 #include <host/listen/endpoint.hpp>
+#include <host/loop/processors.hpp>
 #include <host/serve/give_to_plugin.hpp>
 #include <host/serve/host_metrics.hpp>
 #include <host/serve/loop_service.hpp>
@@ -35,8 +36,7 @@ constexpr std::chrono::milliseconds kFirstWordsMax{1'000};
 constexpr std::chrono::milliseconds kFirstWordsPoll{2};
 
 std::uint32_t loop_count(const Config& config) {
-  return config.host.loops != 0 ? config.host.loops
-                                : std::max(1U, std::thread::hardware_concurrency());
+  return config.host.loops != 0 ? config.host.loops : allowed_processors();
 }
 
 /// How many connections the descriptor limit allows, with a reserve for everything else.
@@ -119,7 +119,7 @@ Server::Server(Config config, Log& log, Inherited inherited)
       loop_service_{make_loop_service(loop_count(config_))},
       services_{make_plugin_log(log), config_.limits.control_timeout / 2, &server_names_} {
   in_use_.config = std::make_shared<const Config>(config_);
-  for (std::uint32_t i = 0; i < loop_count(config_); ++i) {
+  for (std::uint32_t i = 0; i < loop_service_.count; ++i) {
     loops_.push_back(std::make_unique<LoopStages>(i, in_use_.config, log.component("route")));
     watch_.add(loops_.back()->loop.executor());
   }

@@ -95,6 +95,14 @@ class Listeners(unittest.TestCase):
             self.assertIn(address, command("serve", "--config", file, expected=1))
 
 
+class Loops(unittest.TestCase):
+    def test_one_for_each_processor_that_it_may_run_on(self):
+        allowed = sorted(os.sched_getaffinity(0))
+        for processors in (allowed[:1], allowed[:2]):
+            with Server(under=["taskset", "--cpu-list", ",".join(map(str, processors))]) as server:
+                self.assertEqual(server.status()["loops"], len(processors))
+
+
 class Supervisor(unittest.TestCase):
     def test_is_told_how_far_the_server_is(self):
         with wire.socket.socket(wire.socket.AF_UNIX, wire.socket.SOCK_DGRAM) as told:
