@@ -4,7 +4,6 @@
 #include <grpc/support/time.h>
 
 #include <algorithm>
-#include <thread>
 
 namespace switchyard::grpc {
 
@@ -16,9 +15,8 @@ void Completion::complete(void* tag, bool ok) {
 
 CompletionQueue::CompletionQueue() : queue_{grpc_completion_queue_create_for_next(nullptr)} {}
 
-void CompletionQueue::start(const Host& host) {
-  const auto count = std::clamp(std::thread::hardware_concurrency() / 2, 1U, 16U);
-  for (auto left = count; left > 0; --left)
+void CompletionQueue::start(const Host& host, std::uint32_t loops) {
+  for (auto left = std::clamp(loops / 2, 1U, 16U); left > 0; --left)
     threads_.emplace_back(host, "grpc", [this] { run(); });
 }
 

@@ -6,6 +6,7 @@
 #include <grpc/grpc.h>
 
 #include <atomic>
+#include <cstdint>
 #include <vector>
 
 namespace switchyard::grpc {
@@ -39,7 +40,7 @@ private:
 };
 
 /// gRPC's completion queue and the threads that look after it: they read and write the sockets of
-/// all servers of a generation, and run what has completed. Half as many as there are processors:
+/// all servers of a generation, and run what has completed. Half as many as the host has loops:
 /// with gRPC 1.51 one of them polls at a time and wakes the next before it works, so that a thread
 /// more costs a switch a call.
 class CompletionQueue {
@@ -51,7 +52,7 @@ public:
   CompletionQueue& operator=(const CompletionQueue&) = delete;
 
   /// Throws Failure when the host gives no thread. Once. [control]
-  void start(const Host& host);
+  void start(const Host& host, std::uint32_t loops);
 
   [[nodiscard]] grpc_completion_queue* get() const noexcept { return queue_; }
 

@@ -119,7 +119,7 @@ void Instance::check_config(std::string_view config) {
 void Instance::start() {
   start_library();
   queue_ = std::make_unique<CompletionQueue>();
-  queue_->start(host_);
+  queue_->start(host_, loops_api_.count);
   for (const bool external : {false, true}) {
     for (const bool direct : {false, true}) {
       if (direct && config_.direct_listeners.empty()) continue;

@@ -18,6 +18,8 @@ const std::string kBidi = "/test.Service/Bidi";
 
 class GrpcCalls : public Grpc {
 protected:
+  using Grpc::Grpc;
+
   std::optional<Client> client;
 
   void SetUp() override {
@@ -30,6 +32,16 @@ protected:
     Grpc::TearDown();
   }
 };
+
+/// As on a larger machine: what completes for one call runs on several threads at once.
+class GrpcCallsOnThreads : public GrpcCalls {
+protected:
+  GrpcCallsOnThreads() : GrpcCalls{8} {}
+};
+
+TEST_F(GrpcCallsOnThreads, HasHalfAsManyAsTheHostHasLoops) {
+  EXPECT_EQ(host.threads, 4);
+}
 
 TEST_F(GrpcCalls, AnswersAUnaryCall) {
   auto outcome = client->begin(kUnary, "hello");

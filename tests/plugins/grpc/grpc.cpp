@@ -5,7 +5,7 @@
 
 namespace switchyard::grpc::test {
 
-Grpc::Grpc() : plugin{tests::built("lib/switchyard/grpc.so")} {
+Grpc::Grpc(std::uint32_t loops) : plugin{tests::built("lib/switchyard/grpc.so")}, host{loops} {
   host.offer(SY_JOURNAL, journal.table());
 }
 

@@ -29,7 +29,8 @@ constexpr std::uint32_t kExternal = 1;
 /// plugin. At the end of each test it is stopped and nothing may be left of it.
 class Grpc : public testing::Test {
 protected:
-  Grpc();
+  /// Connections come on the first two of the host's `loops`.
+  explicit Grpc(std::uint32_t loops = 2);
 
   void SetUp() override { bring_up("{}"); }
 
@@ -57,7 +58,7 @@ protected:
   const sy_grpc_services& services();
 
   peer::PluginFile plugin;
-  peer::FakeHost host{2};
+  peer::FakeHost host;
   peer::FakeJournal journal;
   Service service; ///< registered as "test.Service"
   sy_instance* instance = nullptr;
