@@ -134,7 +134,6 @@ Call::Call(
       incoming_{std::move(incoming)},
       method_{std::move(method)},
       reading_{&completed<&Call::has_read>, this},
-      read_end_{&completed<&Call::has_read_all>, this},
       reading_more_{&completed<&Call::has_read_more>, this},
       writing_{&completed<&Call::has_written>, this},
       sending_metadata_{&completed<&Call::nothing>, this},
@@ -334,12 +333,9 @@ sy_status Call::receive(sy_grpc_received received, void* context) {
   return SY_OK;
 }
 
-void Call::has_read(bool) {
+void Call::has_read(bool ok) {
   Message message{std::exchange(request_, nullptr)};
-  if (!message) { // none follows, or the call is cancelled: the queue may have that already
-    ++holds_;
-    return run({}, read_end_);
-  }
+  if (!message) return has_read_all(ok);
   const auto limit = receive_limit();
   if (const auto size = grpc_byte_buffer_length(message.get()); size > limit) {
     return refuse(
@@ -403,7 +399,21 @@ void Call::refuse(grpc_status_code code, const std::string& why) {
   received(context, SY_CANCELLED, {});
 }
 
-void Call::has_read_all(bool) {
+/// Whether a read has brought nothing because the call is over, and not because the client has sent
+/// its last message. has_closed() says so too, but perhaps later, or on another thread.
+bool Call::has_broken_off(bool ok) noexcept {
+  // Of a stream that was ended and then reset before its call began, gRPC 1.51 drops the messages
+  // and keeps the end. It has answered the close by then, for which it was asked before the read.
+  if (std::atomic_ref{cancelled_}.load() != 0) return true;
+  if (ok && grpc_call_failed_before_recv_message(incoming_.call()) == 0) return false;
+  // That is said of a request with trailers, too, whose call would go on.
+  grpc_call_cancel_with_status(
+      incoming_.call(), GRPC_STATUS_INTERNAL, "the requests have no proper end", nullptr);
+  return true;
+}
+
+void Call::has_read_all(bool ok) {
+  if (has_broken_off(ok)) facts_.fetch_or(kCancelled);
   if (receives_stream()) {
     auto* const received = received_;
     auto* const context = received_context_;

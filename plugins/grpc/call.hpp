@@ -120,6 +120,7 @@ private:
 
   void begin(sy_bytes message);
   void read(Completion& completion);
+  [[nodiscard]] bool has_broken_off(bool ok) noexcept;
   [[nodiscard]] std::size_t receive_limit() const noexcept;
   [[nodiscard]] bool inflate_within(Message& message, std::size_t limit);
   void end_connection() const noexcept;
@@ -154,7 +155,6 @@ private:
   int cancelled_ = 0; ///< as gRPC says it once the call is closed
 
   Completion reading_;
-  Completion read_end_;
   Completion reading_more_;
   Completion writing_;
   Completion sending_metadata_;

@@ -401,6 +401,79 @@ TEST_F(GrpcCalls, TellsOfACancelledCall) {
   EXPECT_EQ(stream->Finish().error_code(), StatusCode::CANCELLED);
 }
 
+// Or a service would take half of an upload for all of it. gRPC completes the receive and the
+// call's end apart, in an order that only many rounds vary.
+TEST_F(GrpcCallsOnThreads, NeverTakesACancelForTheClientsLastMessage) {
+  constexpr std::size_t kRounds = 100;
+  for (std::size_t round = 0; round < kRounds; ++round) {
+    Client::Context context;
+    const auto stream = client->open(context, kClientStream);
+    auto* const call = service.take().call;
+    Operation receiving;
+    ASSERT_EQ(call->api->receive(call, &Operation::received, &receiving), SY_OK);
+    round % 2 == 0
+        ? context.TryCancel()
+        : services().registrar.end_soon(instance, journal.find("test.Service"), SY_END_NOW);
+    EXPECT_EQ(receiving.wait().status, SY_CANCELLED) << round;
+    finish(call, SY_GRPC_CANCELLED);
+    EXPECT_FALSE(stream->Finish().ok());
+    service.ended(round + 1);
+  }
+}
+
+// gRPC drops the messages of a stream that is reset before its call has begun, but not their end.
+TEST_F(GrpcCallsOnThreads, NeverTellsTheEndOfMessagesThatWereDropped) {
+  Operation first;
+  const sy_grpc_method method{
+      .struct_size = sizeof method,
+      .kind = SY_GRPC_CLIENT_STREAMING,
+      .name = text("Upload"),
+      .context = &first,
+      .call = [](void* operation, sy_grpc_call* call, sy_bytes) {
+        const auto received = [](void* context, sy_status status, sy_bytes) {
+          auto* const upload = static_cast<sy_grpc_call*>(context);
+          Operation::sent(upload->user, status);
+          finish(upload, SY_GRPC_CANCELLED);
+        };
+        call->user = operation;
+        const auto status = call->api->receive(call, received, call);
+        if (status != SY_OK) received(call, status, {});
+      }};
+  const auto* const methods = &method;
+  auto entry = service.entry();
+  entry.methods = &methods;
+  entry.method_count = 1;
+  offer("test.Eager", entry);
+
+  constexpr std::uint32_t kCalls = 30;
+  Http2Peer peer{open()};
+  host.on_loop(1, [&] { // which is its loop: gRPC gets all of it at once
+    for (std::uint32_t stream = 1; stream < 2 * kCalls; stream += 2) {
+      peer.call(stream, "/test.Eager/Upload");
+      peer.send(http2::FrameType::RstStream, 0, stream, std::string_view{"\0\0\0\x08", 4});
+    }
+  });
+  for (std::uint32_t call = 0; call < kCalls; ++call)
+    EXPECT_NE(first.wait().status, SY_CLOSED);
+  service.ended(kCalls);
+}
+
+TEST_F(GrpcCalls, CancelsRequestsThatEndWithTrailers) {
+  Http2Peer peer{open()};
+  peer.call(1, kClientStream, false);
+  peer.end_answer(1);
+  auto* const call = service.take().call;
+  Operation receiving;
+  for (const auto expected : {SY_OK, SY_CANCELLED}) {
+    ASSERT_EQ(call->api->receive(call, &Operation::received, &receiving), SY_OK);
+    EXPECT_EQ(receiving.wait().status, expected);
+  }
+  const auto trailers = peer.find(http2::FrameType::Headers);
+  EXPECT_THAT(trailers.value().payload, testing::HasSubstr("no proper end"));
+  finish(call, SY_GRPC_CANCELLED);
+  service.ended(1);
+}
+
 TEST_F(GrpcCalls, CutsTheCallsOfAServiceWhoseTimeIsUp) {
   Client::Context context;
   const auto stream = client->open(context, kBidi);
@@ -415,7 +488,7 @@ TEST_F(GrpcCalls, CutsTheCallsOfAServiceWhoseTimeIsUp) {
   services().registrar.end_soon(instance, journal.find("test.Service"), SY_END_NOW);
   EXPECT_EQ(read(*stream), std::nullopt);
   EXPECT_EQ(stream->Finish().error_code(), StatusCode::UNAVAILABLE);
-  EXPECT_NE(receiving.wait().status, SY_OK);
+  EXPECT_EQ(receiving.wait().status, SY_CANCELLED);
   finish(call, SY_GRPC_OK);
   service.ended(1);
 }

@@ -61,8 +61,8 @@ typedef uint32_t sy_grpc_kind;
 typedef void (*sy_grpc_sent)(void* context, sy_status status);
 
 /* SY_OK: a message, borrowed for the call. SY_CLOSED: none follows, as the other side has sent its
- * last one, or as the call has failed, which is told afterwards. SY_CANCELLED: the call is over.
- * Otherwise as sy_grpc_sent. [any thread] */
+ * last one; for a client also as the call has failed, which is told afterwards. SY_CANCELLED: the
+ * call is over, and messages may be missing. Otherwise as sy_grpc_sent. [any thread] */
 typedef void (*sy_grpc_received)(void* context, sy_status status, sy_bytes message);
 
 #ifdef __cplusplus
