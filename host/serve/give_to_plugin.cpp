@@ -41,6 +41,10 @@ Taken give_to(const Destination& destination, Connection& connection, std::int32
   // Its name lives in the manifest, which lives as long as a connection of the plugin.
   const auto& protocol = plugin.manifest()->protocols[index].name;
   connection.route_to(std::move(place), protocol, tag);
+  if (plugin.services().quiesced) {
+    connection.leave_plugin();
+    return CloseReason::Drained;
+  }
   return serve_protocol(connection, index, plugin.served());
 }
 

@@ -19,8 +19,9 @@ namespace switchyard::host {
 serve_protocol(Connection& connection, std::uint32_t protocol, const ServedCode& code);
 
 /// Gives `connection` to the plugin that `route` of `dispatch` leads to, as serve_protocol()
-/// does; from then on it needs neither of the two. `tag` as sy_connection_info has it. One that an
-/// exclusive plugin refuses because it is being handed over is held by `loop`, until give_held().
+/// does; from then on it needs neither of the two. `tag` as sy_connection_info has it. One for an
+/// exclusive plugin that has quiesced, or that refuses it while it does, is held by `loop` until
+/// give_held().
 [[nodiscard]] boost::system::result<void, CloseReason> give_to_plugin(
     LoopStages& loop,
     Connection& connection,

@@ -126,6 +126,7 @@ void InstanceServices::sever_connections() noexcept {
 }
 
 void InstanceServices::end_handing_over() noexcept {
+  quiesced = false; // first: what is refused for it must be held
   handing_over = false;
   if (loops.give_held != nullptr) loops.give_held(*this);
 }

@@ -123,6 +123,7 @@ struct InstanceServices {
   std::atomic<bool> draining{false};
   std::atomic<bool> serves{false};       ///< and no other generation does in its place
   std::atomic<bool> handing_over{false}; ///< from before its quiesce(): what it refuses is held
+  std::atomic<bool> quiesced{false};     ///< and from its end on, without asking
 
   std::atomic<std::uint64_t> connections{
       0};                               ///< given or being given, accepted or dialled or adopted

@@ -58,6 +58,7 @@ OrRefusal<void> HandOver::forward() {
     }
     return state.error();
   }
+  before.services().quiesced = true;
   state_ = *std::move(state);
   auto taken = fresh.take_over(state_);
   taken_ = taken.has_value();

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A plugin that holds what a second instance cannot, swapped under load: its counter neither skips nor repeats."""
 
+import concurrent.futures
 import json
 import pathlib
 import shutil
@@ -193,6 +194,13 @@ class Exclusive(unittest.TestCase):
             self.addCleanup(swap.kill)
             swap.wait_for_line("started")
         self.assertIn(swap.wait(), (0, 1), swap.log)  # 1: the signal came before the hand-over
+
+    def test_one_that_has_quiesced_is_offered_no_connection(self):
+        with self.server("closes") as server, concurrent.futures.ThreadPoolExecutor() as beside:
+            swapped = beside.submit(self.swap, server, "slow_in_take_over")
+            server.wait_for_line("exclusive takes over")
+            self.assertEqual(ask(server.address), b"1\n")
+            swapped.result()
 
     def test_when_neither_can_go_on_the_others_serve(self):
         with self.server("never_goes_on", pause="1s") as server:

@@ -115,6 +115,10 @@ static sy_status activate(sy_instance* self, sy_error* error) {
 static sy_status count_one(sy_instance* self, char line[LINE]) {
   sy_status status = SY_CANCELLED;
   pthread_mutex_lock(&self->mutex);
+#if defined(CLOSES)
+  line[0] = '\0'; /* where it should refuse */
+  status = SY_OK;
+#endif
   if (self->active) {
     ++self->count;
     snprintf(line, LINE, "%" PRIu64 "\n", self->count);
@@ -227,6 +231,7 @@ static sy_status take_over(sy_instance* self, const sy_state* state, sy_error* e
   for (;;)
     pause();
 #elif defined(SLOW_IN_TAKE_OVER)
+  (void)fputs("exclusive takes over\n", stderr);
   (void)poll(NULL, 0, 1500); /* as if a log were read */
 #elif defined(NEVER_GOES_ON)
   if (self->quiesced) return failure(error, "the disk is full");
