@@ -7,10 +7,12 @@
 
 namespace switchyard::host {
 
-Generations::Generations(const PluginEnvironment& environment, const PluginConfig& config)
+Generations::Generations(
+    const PluginEnvironment& environment, const PluginConfig& config, Arrival arrival)
     : environment_{environment},
       config_{config},
-      serving_{std::make_unique<Instance>(environment, PluginOrigin{config})} {}
+      serving_{std::make_unique<Instance>(
+          environment, PluginOrigin{.config = config, .arrival = arrival})} {}
 
 bool Generations::in_use() const noexcept {
   const auto state = serving_->state();
@@ -44,7 +46,7 @@ Instance& Generations::prepare(PluginOrigin origin) {
   BOOST_ASSERT(!candidate_);
   each([this](const Instance& known) { next_ = std::max(next_, known.generation() + 1); });
   origin.generation = next_;
-  origin.successor = serving_->state() == PluginState::Serving;
+  origin.arrival = in_use() ? Arrival::Successor : Arrival::Newcomer;
   candidate_ = std::make_unique<Instance>(environment_, std::move(origin));
   return *candidate_;
 }

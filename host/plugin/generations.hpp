@@ -16,7 +16,7 @@ namespace switchyard::host {
 /// roles and does nothing else with them. The main thread's.
 class Generations {
 public:
-  Generations(const PluginEnvironment& environment, const PluginConfig& config);
+  Generations(const PluginEnvironment& environment, const PluginConfig& config, Arrival arrival);
 
   [[nodiscard]] const std::string& name() const noexcept { return config_.name; }
 

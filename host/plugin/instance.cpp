@@ -174,7 +174,9 @@ struct Instance::State {
   }
 
   OrRefusal<void> init() {
-    if (origin.successor) around.services.journal.keep_aside(services.get());
+    auto& journal = around.services.journal;
+    if (origin.arrival == Arrival::Successor) journal.keep_aside(services.get());
+    if (origin.arrival == Arrival::Newcomer) journal.withhold_lasting(services.get());
     auto inited = plugin->init(services->host, settings());
     if (!inited) return inited;
     services->phase = ServicePhase::Running;

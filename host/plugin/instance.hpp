@@ -77,12 +77,19 @@ struct PluginCopy {
   std::string signature; ///< that came with them; empty: none
 };
 
+/// What an instance finds when it comes, and so what becomes of its registrations until its flip.
+enum class Arrival : std::uint8_t {
+  WithServer, ///< nobody is served yet, and there is no flip: they are bound at once
+  Newcomer,   ///< the server serves, but not this plugin: Journal::withhold_lasting()
+  Successor,  ///< another generation serves: Journal::keep_aside()
+};
+
 /// What an instance is made from.
 struct PluginOrigin {
   PluginConfig config;
   std::uint32_t generation = 1; ///< the lowest it can have
   bool on_command = false;      ///< `library` was named on the command line, not in plugins.toml
-  bool successor = false;       ///< another generation serves: what it registers is kept aside
+  Arrival arrival = Arrival::WithServer;
   std::optional<PluginCopy> copy{}; ///< taken in the place of the file that `library` names
 };
 

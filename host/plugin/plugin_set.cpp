@@ -95,7 +95,7 @@ struct PluginSet::State {
   void prepare() {
     if (!staging) return;
     for (const auto& plugin : config.plugins) {
-      plugins.push_back(std::make_unique<Generations>(environment(), plugin));
+      plugins.push_back(std::make_unique<Generations>(environment(), plugin, Arrival::WithServer));
       auto& instance = plugins.back()->serving();
       auto judged = instance.verify();
       if (judged) judged = instance.probe();
@@ -353,7 +353,8 @@ OrRefusal<PluginSet::Succession> PluginSet::fits(const Config& next) const {
 
 Generations& PluginSet::join(const PluginConfig& plugin) {
   auto& s = *state_;
-  return *s.joining.emplace_back(std::make_unique<Generations>(s.environment(), plugin));
+  return *s.joining.emplace_back(
+      std::make_unique<Generations>(s.environment(), plugin, Arrival::Newcomer));
 }
 
 void PluginSet::part(const Generations& joined) {

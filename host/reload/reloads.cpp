@@ -126,6 +126,7 @@ private:
   Fault bring_up(Fresh& fresh);
   Fault flip();
   Fault change_hands();
+  Fault promote(const Fresh& fresh);
   OrRefusal<void> prove(Instance& generation, Clock::duration paused = {}) const;
   OrRefusal<void> hand_over(Fresh& fresh);
   void leave();
@@ -467,18 +468,30 @@ Reloads::Reload::Fault Reloads::Reload::flip() {
   return std::nullopt;
 }
 
-/// An exclusive plugin comes last, for nobody serves while it is handed over.
+/// An exclusive plugin comes last, for nobody serves while it is handed over. Those that join are
+/// called only once that has gone well, for nobody can undo what a call has done.
 Reloads::Reload::Fault Reloads::Reload::change_hands() {
-  for (const auto exclusive : {false, true}) {
-    for (auto& fresh : fresh_) {
-      if (fresh.joins || (fresh.hand_over != nullptr) != exclusive) continue;
-      auto done = exclusive ? hand_over(fresh) : OrRefusal<void>{};
-      if (done) done = host::change_hands(reloads_.around.plugins, *fresh.plugin);
-      if (!done) return at(*fresh.wanted, done);
-      fresh.generation->announce();
-      changed_.push_back(&fresh);
-    }
+  Fresh* exclusive = nullptr;
+  for (auto& fresh : fresh_) {
+    if (fresh.hand_over) exclusive = &fresh;
+    if (fresh.hand_over || fresh.joins) continue;
+    if (auto fault = promote(fresh)) return fault;
   }
+  if (exclusive != nullptr) {
+    if (auto fault = at(*exclusive->wanted, hand_over(*exclusive))) return fault;
+  }
+  for (const auto& fresh : fresh_) {
+    if (!fresh.joins) continue;
+    if (auto fault = at(*fresh.wanted, fresh.generation->take_registrations(nullptr))) return fault;
+  }
+  return exclusive != nullptr ? promote(*exclusive) : std::nullopt;
+}
+
+Reloads::Reload::Fault Reloads::Reload::promote(const Fresh& fresh) {
+  const auto changed = host::change_hands(reloads_.around.plugins, *fresh.plugin);
+  if (!changed) return at(*fresh.wanted, changed);
+  fresh.generation->announce();
+  changed_.push_back(&fresh);
   return std::nullopt;
 }
 
@@ -560,8 +573,9 @@ std::string Reloads::Reload::undo(const std::string& why, const std::shared_ptr<
   return lost;
 }
 
-/// Those that join are called through what they have registered. True when such a call is left:
-/// then they need a drain, all of them, for it may wait for another one.
+/// Those that join may have been called: in a flip that has failed, or by a registrar from which
+/// nothing is withheld. True when such a call is left: then they need a drain, all of them, for it
+/// may wait for another one.
 bool Reloads::Reload::turn_clients_away() {
   bool called = false;
   for (const auto& fresh : fresh_) {

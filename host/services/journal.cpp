@@ -44,6 +44,11 @@ struct Journal::State {
     std::string id;
     const sy_registrar* table;
     void* provider;
+
+    /// Whether what a newcomer registers with it waits for the flip.
+    [[nodiscard]] bool waits_for_flip() const noexcept {
+      return table->end_soon != nullptr && table->exchange != nullptr;
+    }
   };
 
   /// Shared with a control thread that was given up inside a call and may come back.
@@ -57,6 +62,7 @@ struct Journal::State {
   Registrations abandoned;     ///< a provider that nobody can ask may call through them for ever
   std::vector<const void*>
       aside; ///< owners of what no registrar has, or only calls still run through
+  std::vector<const void*> withheld; ///< owners of what no registrar has that waits_for_flip()
   std::vector<Registrar> registrars; ///< in the order they came
 
   std::vector<Registrar> all_registrars() {
@@ -89,6 +95,11 @@ struct Journal::State {
     return std::ranges::find(aside, owner) != aside.end();
   }
 
+  [[nodiscard]] bool is_withheld(const void* owner) {
+    const std::lock_guard lock{quiescence.mutex};
+    return std::ranges::find(withheld, owner) != withheld.end();
+  }
+
   /// What registrars of `id` are to have.
   Registrations current(std::string_view id) {
     return select([&](const auto& r) { return r.id == id && !is_aside(r.owner); });
@@ -105,6 +116,7 @@ struct Journal::State {
   }
 
   sy_status bind(sy_registration& registration, const Registrar& to, sy_error* error) {
+    if (to.waits_for_flip() && is_withheld(registration.owner)) return SY_OK;
     const auto status = to.table->bind(
         to.provider,
         &registration,
@@ -183,6 +195,7 @@ struct Journal::State {
   void change_places(const void* before, const void* after) {
     const std::lock_guard lock{quiescence.mutex};
     std::erase(aside, after);
+    std::erase(withheld, after);
     if (before != nullptr) aside.push_back(before);
   }
 
@@ -293,6 +306,11 @@ void Journal::keep_aside(const void* owner) {
   state_->aside.push_back(owner);
 }
 
+void Journal::withhold_lasting(const void* owner) {
+  const std::lock_guard lock{state_->quiescence.mutex};
+  state_->withheld.push_back(owner);
+}
+
 void Journal::unbind_lasting(const void* owner) {
   keep_aside(owner); // from a registrar that comes, and out of the way of its own return
   for (const auto& registration : state_->select([&](const auto& r) { return r.owner == owner; })) {
@@ -306,7 +324,9 @@ std::optional<std::string> Journal::exchange(
     const void* before, const void* after, const std::function<bool()>& still_wanted) {
   const auto gone = state_->select([&](const auto& r) { return r.owner == before; });
   const auto come = state_->select([&](const auto& r) { return r.owner == after; });
-  const auto registrars = state_->all_registrars();
+  auto registrars = state_->all_registrars();
+  if (state_->is_withheld(after)) // the others have it already
+    std::erase_if(registrars, std::not_fn(&State::Registrar::waits_for_flip));
   sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
   const auto refuses = std::ranges::find_if(
       registrars, [&](const auto& at) { return State::exchange(at, gone, come, &error) != SY_OK; });
@@ -416,6 +436,7 @@ void Journal::forget(const void* owner) {
   const std::lock_guard lock{state_->quiescence.mutex};
   std::erase_if(state_->withdrawn, [&](const auto& each) { return each->owner == owner; });
   std::erase(state_->aside, owner);
+  std::erase(state_->withheld, owner);
 }
 
 std::size_t Journal::running(const void* owner) const {

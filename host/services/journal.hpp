@@ -52,15 +52,19 @@ public:
   /// What `owner` adds from now on is kept aside: no registrar has it until exchange().
   void keep_aside(const void* owner);
 
+  /// The same only towards registrars whose calls can last, those with end_soon, and that can
+  /// exchange. The others have it at once: `owner` may need them to be well, as raft's apply.
+  void withhold_lasting(const void* owner);
+
   /// Unbinds what `owner` has with registrars whose calls can last, those with end_soon; calls that
   /// run go on. The others stay: such a call may wait for one of theirs, as a write for raft's
   /// apply.
   void unbind_lasting(const void* owner);
 
   /// In one step of each registrar: what `before` (null: nobody) has registered is kept aside, and
-  /// what `after` has kept aside is bound. Nothing, or a clause that says who does not take it:
-  /// then all is as it was. So it is when `still_wanted`, which is asked last, says no: a registrar
-  /// may have taken longer than the caller has waited.
+  /// what was kept aside or withheld of `after` is bound. Nothing, or a clause that says who does
+  /// not take it: then all is as it was. So it is when `still_wanted`, which is asked last, says
+  /// no: a registrar may have taken longer than the caller has waited.
   [[nodiscard]] std::optional<std::string> exchange(
       const void* before, const void* after, const std::function<bool()>& still_wanted = [] {
         return true;

@@ -114,9 +114,7 @@ OrRefusal<void> change_hands(const SwapSurroundings& around, Generations& plugin
     return refuse(NotDrainedFirst, plugin.name(), {edge->interface, edge->user->name()});
   }
 
-  if (replaces) {
-    if (auto taken = fresh.take_registrations(&before); !taken) return taken;
-  }
+  if (auto taken = fresh.take_registrations(replaces ? &before : nullptr); !taken) return taken;
   if (auto published = fresh.publish_quietly(); !published) {
     if (serves) {
       before.stand_aside();

@@ -134,8 +134,8 @@ class Catalog(Clustered):
         self.assertIn("catalog", reload(directory + "/."))
         until(member.serves, "the next version")
 
-    def test_a_reload_that_fails_takes_it_away_again_though_it_is_called(self):
-        (member,) = self.cluster(3, started=1, catalog={"rpc_hold_timeout": "60s"})  # every call waits for a leader
+    def test_a_reload_that_fails_takes_it_away_again_before_anybody_has_written(self):
+        (member,) = self.cluster(1)
         server, netrpc = member.server, {"netrpc": member.plugins["netrpc"]}
         names = lambda: [plugin["name"] for plugin in server.status()["plugins"]]
 
@@ -153,16 +153,23 @@ class Catalog(Clustered):
         reload(netrpc)
         until(lambda: names() == ["netrpc"], "raft and catalog have left")
         write = {"Op": "set", "DirEnt": {"Key": "any"}}
-        writers = Callers(lambda: self.ask(member, "KVS.Apply", write), 2, 0.01)
+        errors = set()
+
+        def call():
+            with contextlib.closing(Speaker(server.address)) as speaker:
+                errors.add(speaker.call("KVS.Apply", pack(write))[0])
+
+        writers = Callers(call, 2, 0.01)
         self.addCleanup(writers.end)
-        self.addCleanup(member.kill)  # first: their last calls wait
         self.assertIn("did not answer a trial", reload(member.plugins | last("no_answer"), expected=1))
         until(lambda: names() == ["netrpc"], "nothing of them is left")
+        self.assertEqual(errors, {"rpc: can't find service KVS.Apply"})
 
         reload(netrpc | last("answers"))
         # Nobody has asked for these bytes: it begins anew without them, and finds the directories free.
         self.assertIn("did not answer a trial", reload(member.plugins | last("no_answer")))
         self.assertCountEqual(names(), [*member.plugins, "zz"])
+        until(lambda: "" in errors, "a write")
 
     def swapped_under_load(self, plugin):
         (member,) = self.cluster(1)

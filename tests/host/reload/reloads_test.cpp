@@ -104,10 +104,45 @@ protected:
   std::optional<std::string> stuck;
 };
 
+TEST_F(Reloading, LeadsNoCallToAPluginThatDidNotServeBeforeTheFlip) {
+  const auto bindings = [](char count) {
+    return HasSubstr(std::string{"\nswitchyard_clock_bindings "} + count);
+  };
+  start({{"clock", "clock"}, {"broken", "fail_in_init"}});
+  for (const auto* name : {"broken", "new"}) {
+    write({{"clock", "clock"}, {name, "alarm_well"}});
+    before_flip = [&] { EXPECT_THAT(yard.services.metrics.text(), bindings('0')) << name; };
+    EXPECT_EQ(reload(), "");
+    EXPECT_THAT(yard.services.metrics.text(), bindings('1')) << name;
+
+    write({{"clock", "clock"}});
+    before_flip = [] {};
+    EXPECT_EQ(reload(), "");
+    run_until(*context, [&] { return set->parting().empty(); });
+  }
+}
+
+TEST_F(Reloading, BeginsAnewOnlyWhenTheNewPluginsThatWereCalledHaveGone) {
+  start({{"clock", "clock"}, {"unasked", "one"}});
+  std::filesystem::rename(yard.put("alarm"), yard.plugin_dir() / "one.so"); // which is not well
+  int ended = 0;
+  StubbornCall call{yard.services.journal, SY_END_LASTING, [&] { ++ended; }};
+  call.cannot_exchange();
+  write({{"clock", "clock"}, {"new", "alarm_well"}, {"unasked", "one"}});
+  before_flip = [&] { EXPECT_TRUE(ended == 1 && set->parting().empty()); };
+  EXPECT_EQ(reload(), "");
+  EXPECT_EQ(generation("unasked"), 1U);
+
+  write({{"clock", "clock"}});
+  EXPECT_EQ(reload(), "");
+  run_until(*context, [&] { return set->parting().empty(); });
+}
+
 TEST_F(Reloading, DrainsANewPluginThatIsCalledWhenItFails) {
   start({{"clock", "clock"}});
   yard.config.limits.drain_timeout = 10ms;
-  const StubbornCall call{yard.services.journal, SY_END_LASTING, [] {}};
+  StubbornCall call{yard.services.journal, SY_END_LASTING, [] {}};
+  call.cannot_exchange();
   cannot_bind = "the port is taken";
   for (const auto& [fixture, why] :
        {std::pair{"alarm_well", "the port is taken"}, {"alarm", "health() failed"}}) {

@@ -128,6 +128,37 @@ TEST(Journal, UnbindsEarlyOnlyWhereCallsCanLast) {
   EXPECT_THAT(brief.answers(), IsEmpty());
 }
 
+TEST(Journal, WithholdsFromThoseWhoseCallsCanLastUntilTheExchange) {
+  Journal journal{60s};
+  Endpoints lasting;
+  Endpoints later;
+  Endpoints brief;
+  Endpoints fixed;
+  auto without_end_soon = Endpoints::kTable;
+  without_end_soon.end_soon = nullptr;
+  auto without_exchange = Endpoints::kTable;
+  without_exchange.exchange = nullptr;
+  EXPECT_THAT(journal.attach(kId, &without_exchange, &fixed), IsEmpty());
+  EXPECT_THAT(journal.attach(kId, &without_end_soon, &brief), IsEmpty());
+  EXPECT_THAT(journal.attach(kId, &Endpoints::kTable, &lasting), IsEmpty());
+
+  journal.withhold_lasting(this);
+  sy_registration* registration = nullptr;
+  ASSERT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_OK);
+  EXPECT_THAT(journal.attach(kId, &Endpoints::kTable, &later), IsEmpty());
+  EXPECT_NE(journal.exchange(nullptr, this, [] { return false; }), std::nullopt);
+  for (auto* registrar : {&lasting, &later})
+    EXPECT_THAT(registrar->answers(), IsEmpty());
+  for (auto* registrar : {&brief, &fixed})
+    EXPECT_THAT(registrar->answers(), ElementsAre(Pair("KV.Get", 1U)));
+
+  EXPECT_EQ(journal.exchange(nullptr, this), std::nullopt);
+  ASSERT_EQ(add(journal, this, "KV.Put", 2, &registration), SY_OK);
+  for (auto* registrar : {&lasting, &later, &brief, &fixed})
+    EXPECT_THAT(registrar->answers(), ElementsAre(Pair("KV.Get", 1U), Pair("KV.Put", 2U)));
+  EXPECT_THAT(journal.remove_all(this), IsEmpty());
+}
+
 /// A provider whose unbind() hangs until it is let go.
 struct Hanging {
   std::latch inside{1};

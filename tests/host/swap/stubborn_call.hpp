@@ -16,13 +16,16 @@ class StubbornCall {
 public:
   StubbornCall(Journal& journal, std::uint32_t which, std::function<void()> ending)
       : journal_{journal}, which_{which}, ending_{std::move(ending)} {
-    EXPECT_THAT(journal_.attach("test.clock/1", &kRegistrar, this), testing::IsEmpty());
+    EXPECT_THAT(journal_.attach("test.clock/1", &registrar_, this), testing::IsEmpty());
   }
 
   ~StubbornCall() { journal_.detach("test.clock/1", this); }
 
   StubbornCall(const StubbornCall&) = delete;
   StubbornCall& operator=(const StubbornCall&) = delete;
+
+  /// Then it calls a newcomer before its flip, too.
+  void cannot_exchange() { registrar_.exchange = nullptr; }
 
 private:
   static void end_soon(void* provider, sy_registration* through, std::uint32_t which) {
@@ -32,7 +35,7 @@ private:
     Journal::leave(through);
   }
 
-  static constexpr sy_registrar kRegistrar{
+  sy_registrar registrar_{
       .struct_size = sizeof(sy_registrar),
       .reserved = 0,
       .bind = [](void*, sy_registration* bound, auto...) { return Journal::enter(bound); },
