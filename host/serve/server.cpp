@@ -35,8 +35,20 @@ constexpr int kLastRounds = 1'000;
 constexpr std::chrono::milliseconds kFirstWordsMax{1'000};
 constexpr std::chrono::milliseconds kFirstWordsPoll{2};
 
-std::uint32_t loop_count(const Config& config) {
+// Descriptors of a loop without connections: its reactor's, and an Acceptor's for each listener.
+constexpr std::uint64_t kLoopDescriptors = 4;
+constexpr std::uint64_t kAcceptorDescriptors = 2;
+
+std::uint32_t loops_wanted(const Config& config) {
   return config.host.loops != 0 ? config.host.loops : allowed_processors();
+}
+
+/// No more than leave half of the descriptors to connections.
+std::uint32_t loop_count(const Config& config) {
+  Acceptor::allow_most_descriptors();
+  const auto each = kLoopDescriptors + kAcceptorDescriptors * config.listeners.size();
+  return static_cast<std::uint32_t>(
+      std::clamp<std::uint64_t>(Acceptor::descriptors() / 2 / each, 1, loops_wanted(config)));
 }
 
 /// How many connections the descriptor limit allows, with a reserve for everything else.
@@ -130,13 +142,16 @@ Server::~Server() {
 }
 
 std::vector<std::string> Server::start() {
-  if (const auto cap = connection_cap(config_); cap < config_.limits.connections) {
+  const auto warn_if_fewer = [&](const char* key, std::uint32_t has, std::uint32_t wanted) {
+    if (has >= wanted) return;
     log_.component("listen")->warn(
-        "limits.connections is {} and not {}: more descriptors are not allowed (LimitNOFILE, "
-        "ulimit -n)",
-        cap,
-        config_.limits.connections);
-  }
+        "{} is {} and not {}: more descriptors are not allowed (LimitNOFILE, ulimit -n)",
+        key,
+        has,
+        wanted);
+  };
+  warn_if_fewer("limits.connections", connection_cap(config_), config_.limits.connections);
+  warn_if_fewer("host.loops", loop_service_.count, loops_wanted(config_));
   for (const auto& doubt : doubts(config_))
     log_.component("listen")->warn("{}", doubt);
   auto problems = inherited_.without_listener(config_);

@@ -99,8 +99,13 @@ class Loops(unittest.TestCase):
     def test_one_for_each_processor_that_it_may_run_on(self):
         allowed = sorted(os.sched_getaffinity(0))
         for processors in (allowed[:1], allowed[:2]):
-            with Server(under=["taskset", "--cpu-list", ",".join(map(str, processors))]) as server:
+            with Server(host={"loops": 0}, under=["taskset", "--cpu-list", ",".join(map(str, processors))]) as server:
                 self.assertEqual(server.status()["loops"], len(processors))
+
+    def test_they_leave_descriptors_to_clients(self):
+        with Server(host={"loops": 64}, descriptors=(128, 128)) as server, wire.dial(server.address) as connection:
+            server.wait_for_line("warning .*host.loops is 5 and not 64: more descriptors")
+            wire.ping(connection, opening=bytes([RPC]))
 
 
 class Supervisor(unittest.TestCase):
@@ -300,7 +305,7 @@ class Shortage(unittest.TestCase):
         self.assertTrue(settles(served, wire.LIMIT))
 
     def test_at_capacity_connections_are_closed_and_the_server_can_be_asked(self):
-        with Server(descriptors=(128, 128), limits={"connections_per_client": 0}) as server, contextlib.ExitStack() as held:
+        with Server(host={"loops": 2}, descriptors=(128, 128), limits={"connections_per_client": 0}) as server, contextlib.ExitStack() as held:
             connections = [held.enter_context(wire.dial(server.address, SOURCE)) for _ in range(200)]
             served = []
             for connection in connections:
