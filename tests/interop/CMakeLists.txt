@@ -122,7 +122,10 @@ if(TARGET grpc AND DEBIAN_PYTHON)
   add_executable(interop_grpc_load grpc_load/main.cpp)
   target_link_libraries(interop_grpc_load PRIVATE grpcpp switchyard_warnings)
   switchyard_optimised(interop_grpc_load)
-  add_test(NAME interop:swap COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/swap_clients.py --verbose)
-  set_tests_properties(interop:swap PROPERTIES LABELS interop TIMEOUT 3600 RUN_SERIAL TRUE ENVIRONMENT
+  foreach(name swap swap_many_loops)
+    add_test(NAME interop:${name} COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/swap_clients.py --verbose)
+  endforeach()
+  set_tests_properties(interop:swap interop:swap_many_loops PROPERTIES LABELS interop TIMEOUT 3600 RUN_SERIAL TRUE ENVIRONMENT
     "SWITCHYARD_BINARY=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/switchyard;SWITCHYARD_PLUGINS=${CMAKE_LIBRARY_OUTPUT_DIRECTORY};INTEROP_NETRPC=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_netrpc;INTEROP_GRPC_LOAD=$<TARGET_FILE:interop_grpc_load>;NETRPC_NEXT=$<TARGET_FILE:netrpc_next>;GRPC_NEXT=$<TARGET_FILE:grpc_next>")
+  set_property(TEST interop:swap_many_loops APPEND PROPERTY ENVIRONMENT SWITCHYARD_LOOPS=8 SWITCHYARD_SOAK=) # small in a soak too
 endif()

@@ -24,7 +24,7 @@ sys.path[:0] = [str(ROOT / "tests/system"), str(ROOT / "tests/interop/grpc")]
 
 from npm import HERE, PACKAGES, install_packages  # noqa: E402
 from process import settles  # noqa: E402
-from server import PLUGINS, SOAK, Server, command  # noqa: E402
+from server import LOOPS, PLUGINS, SOAK, Server, command  # noqa: E402
 
 PROTO = ROOT / "tests/peer/grpc_echo/echo.proto"
 IN_FLIGHT = 16
@@ -197,8 +197,8 @@ class SwapUnderForeignClients(unittest.TestCase):
             flush=True,
         )
         self.assertEqual(threads_after, threads)
-        # Over 40 swaps a MiB of buffers that are full or not is 25 KiB a swap.
-        self.assertLessEqual(grown, 64 if SOAK else 128, "KiB a swap")
+        # Over 40 swaps a MiB of buffers that are full or not is 25 KiB a swap, and each thread has a heap of its own to fill.
+        self.assertLessEqual(grown, 64 if SOAK else 64 * max(LOOPS, 2), "KiB a swap")
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ class Crash(VersionCase):
         self.write(library=self.directory / "swapped_recurses.so")
         process = self.start()
         self.assertEqual(self.crash(process), -signal.SIGSEGV)
-        self.assertRegex(process.log, r"crashed signal=11 \(SIGSEGV\) thread=loop-\d in plugin swapped generation 1 ")
+        self.assertRegex(process.log, r"crashed signal=11 \(SIGSEGV\) thread=loop-\d+ in plugin swapped generation 1 ")
 
     def test_by_a_signal_from_outside_is_no_plugins(self):
         self.write()
@@ -32,7 +32,7 @@ class Crash(VersionCase):
         self.assertEqual(self.crash(process), -signal.SIGILL, "it dies by its signal")
         self.assertRegex(
             process.log,
-            r"switchyard: crashed signal=4 \(SIGILL\) thread=loop-\d in plugin swapped generation 1 at offset 0x[0-9a-f]+"
+            r"switchyard: crashed signal=4 \(SIGILL\) thread=loop-\d+ in plugin swapped generation 1 at offset 0x[0-9a-f]+"
             rf" sha256={sha256}; last call into a plugin: serve\(\) of plugin swapped",
         )
         told = r'the server before this one has crashed signal=4 plugin=swapped generation=1 function="serve\(\)"'

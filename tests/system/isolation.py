@@ -470,7 +470,7 @@ class Versions(VersionCase):
         self.write(library=self.directory / "swapped_crash_in_serve.so")
         process = self.start()
         self.assertEqual(self.says(), b"")
-        process.wait_for_line(r"plugin.swapped: switchyard: crashed signal=4 \(SIGILL\) thread=loop-\d in plugin swapped generation 1\b.*sha256[= ][0-9a-f]{8}")
+        process.wait_for_line(r"plugin.swapped: switchyard: crashed signal=4 \(SIGILL\) thread=loop-\d+ in plugin swapped generation 1\b.*sha256[= ][0-9a-f]{8}")
         process.wait_for_line(r'plugin.swapped: process ended pid=\d+ connections=1 reason="signal 4 \(Illegal instruction\)"')
         process.wait_for_line(r"plugin.swapped: process started again")
         process.stop()

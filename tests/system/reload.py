@@ -408,7 +408,7 @@ class Refuses(Reload):
         busy = {"name": "busy", "address": "127.0.0.1:%d" % taken.getsockname()[1]}
         cases = {
             "a key that is none": ({"limits": {"spinn": "1us"}}, r"^{file}:\d+: limits\.spinn: no such key"),
-            "loops": ({"host": {"loops": 7}}, r"^{file}:\d+: host\.loops: cannot change from \"0\" to \"7\" while the server runs"),
+            "loops": ({"host": {"loops": 7}}, r"^{file}:\d+: host\.loops: cannot change from \"\d+\" to \"7\" while the server runs"),
             "data_dir": ({"host": {"data_dir": "elsewhere"}}, r"^{file}:2: host\.data_dir: cannot change"),
             "a plugin's trial": ({"plugins": {**NETRPC, **swapped("crash_in_probe")}}, r"^{file}:\d+: plugin swapped: .*crashed its trial process"),
             "a plugin's init": ({"plugins": {**NETRPC, **swapped("fail_in_init")}}, r"^{file}:\d+: plugin swapped: .*init\(\) failed: the table is locked"),

@@ -14,6 +14,7 @@ BINARY = pathlib.Path(os.environ.get("SWITCHYARD_BINARY", ROOT / "build/release/
 PLUGINS = pathlib.Path(os.environ.get("SWITCHYARD_PLUGINS", BINARY.parent.parent / "lib/switchyard")).resolve()
 SANITIZED = bool(os.environ.get("SWITCHYARD_SANITIZED"))  # memory and time say little then
 PATIENCE = {"probe_timeout": "60s"}  # a busy machine may take long to load a plugin; tests of the limit say their own
+LOOPS = int(os.environ.get("SWITCHYARD_LOOPS", 2))  # whatever the machine has: bounds on memory and descriptors are for two
 SOAK = bool(os.environ.get("SWITCHYARD_SOAK"))  # full size
 
 
@@ -31,7 +32,7 @@ def table(name, settings):
 
 def configuration(directory, host=(), tls=None, limits=(), swap=None, listeners=None, plugins=None):
     """The text of a plugins.toml: netrpc behind one loopback listener on port 0, unless told otherwise."""
-    parts = [table("host", {"data_dir": directory / "data", "plugin_dir": PLUGINS, **dict(host)})]
+    parts = [table("host", {"data_dir": directory / "data", "plugin_dir": PLUGINS, "loops": LOOPS, **dict(host)})]
     if tls:
         parts.append(table("tls", tls))
     parts.append(table("limits", PATIENCE | dict(limits)))
