@@ -93,8 +93,10 @@ Server::~Server() {
   grpc_server_credentials_release(clear_);
 }
 
+/// Under the lock: gRPC 1.51 never answers a question that crosses with its shutdown.
 bool Server::wait(Waiting& waiting) {
-  return waiting.incoming.ask(server_, queue_.get(), waiting.arrived.tag());
+  const std::lock_guard lock{mutex_};
+  return !shutting_down_ && waiting.incoming.ask(server_, queue_.get(), waiting.arrived.tag());
 }
 
 void Server::arrived(void* context, bool ok) {
