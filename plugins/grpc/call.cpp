@@ -376,7 +376,7 @@ bool Call::inflate_within(Message& message, std::size_t limit) {
   const auto most = std::min<std::size_t>(limit, environment_.inflation.most(size, now));
   std::size_t made = 0;
   auto inflated = inflate(*message, most, made);
-  environment_.inflation.spend(size, made);
+  environment_.inflation.spend(size, std::min(made, most)); // or refusals could run up any debt
   if (inflated) {
     message = *std::move(inflated);
     return true;

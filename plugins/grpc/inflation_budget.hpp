@@ -17,7 +17,7 @@ public:
   static constexpr std::uint64_t kBytesPerMillisecond = 32U << 10;
 
   /// `burst`: bytes that are there at once.
-  explicit InflationBudget(std::uint64_t burst) noexcept : burst_{burst}, left_{burst} {}
+  explicit InflationBudget(std::uint64_t burst) noexcept : burst_{burst} {}
 
   /// The most bytes that a message of `size` may become at `now`.
   [[nodiscard]] std::uint64_t most(std::uint64_t size, std::chrono::nanoseconds now) {
@@ -26,22 +26,22 @@ public:
     if (passed.count() > 0) {
       filled_ += passed;
       const auto come = static_cast<std::uint64_t>(passed.count()) * kBytesPerMillisecond;
-      left_ = std::min(burst_, left_ + come);
+      spent_ -= std::min(spent_, come);
     }
-    return size * kFreeRatio + left_;
+    return size * kFreeRatio + burst_ - std::min(burst_, spent_);
   }
 
   /// One of `size` has been inflated to `inflated` bytes, whether or not it was taken then.
   void spend(std::uint64_t size, std::uint64_t inflated) {
     if (inflated <= size * kFreeRatio) return;
     const std::lock_guard lock{mutex_};
-    left_ -= std::min(left_, inflated - size * kFreeRatio);
+    spent_ += inflated - size * kFreeRatio;
   }
 
 private:
   const std::uint64_t burst_;
   std::mutex mutex_;
-  std::uint64_t left_;
+  std::uint64_t spent_ = 0;            ///< above burst_ when threads were promised the same
   std::chrono::nanoseconds filled_{0}; ///< up to when
 };
 

@@ -3,6 +3,7 @@
 
 #include <plugins/grpc/descriptors.hpp>
 #include <plugins/grpc/held_messages.hpp>
+#include <plugins/grpc/inflation_budget.hpp>
 #include <plugins/grpc/metadata.hpp>
 #include <plugins/grpc/peers.hpp>
 
@@ -10,6 +11,17 @@
 
 namespace switchyard::grpc::test {
 namespace {
+
+TEST(GrpcInflationBudget, IsOwedWhatThreadsHaveSpentAtOnce) {
+  using namespace std::chrono_literals;
+  constexpr auto kBurst = InflationBudget::kBytesPerMillisecond;
+  InflationBudget budget{kBurst};
+  for (const auto promised : {budget.most(0, 0ms), budget.most(0, 0ms), budget.most(0, 0ms)})
+    budget.spend(0, promised);
+  EXPECT_EQ(budget.most(1, 2ms), InflationBudget::kFreeRatio);
+  EXPECT_EQ(budget.most(0, 3ms), kBurst);
+  EXPECT_EQ(budget.most(0, 1h), kBurst);
+}
 
 TEST(GrpcPeers, AreFoundByTheirDescriptor) {
   Peers peers;
