@@ -403,7 +403,8 @@ void Call::refuse(grpc_status_code code, const std::string& why) {
 /// its last message. has_closed() says so too, but perhaps later, or on another thread.
 bool Call::has_broken_off(bool ok) noexcept {
   // Of a stream that was ended and then reset before its call began, gRPC 1.51 drops the messages
-  // and keeps the end. It has answered the close by then, for which it was asked before the read.
+  // and keeps the end. The close was asked for before the read, and has its answer by now, unless
+  // another thread has been preempted just before writing it (README.md, "Failure").
   if (std::atomic_ref{cancelled_}.load() != 0) return true;
   if (ok && grpc_call_failed_before_recv_message(incoming_.call()) == 0) return false;
   // That is said of a request with trailers, too, whose call would go on.

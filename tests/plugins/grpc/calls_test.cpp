@@ -422,7 +422,7 @@ TEST_F(GrpcCallsOnThreads, NeverTakesACancelForTheClientsLastMessage) {
 }
 
 // gRPC drops the messages of a stream that is reset before its call has begun, but not their end.
-TEST_F(GrpcCallsOnThreads, NeverTellsTheEndOfMessagesThatWereDropped) {
+TEST_F(GrpcCalls, TellsNoEndOfMessagesThatWereDropped) {
   Operation first;
   const sy_grpc_method method{
       .struct_size = sizeof method,
