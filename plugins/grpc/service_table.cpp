@@ -1,5 +1,6 @@
 #include <switchyard/bytes.hpp>
 #include <switchyard/failure.hpp>
+#include <switchyard/registrar.hpp>
 
 #include <plugins/grpc/service_table.hpp>
 
@@ -85,8 +86,13 @@ ServiceTable::exchange(std::span<sy_registration* const> gone, std::span<const s
   const auto service_of = [](const sy_binding& binding) -> const sy_grpc_service& {
     return *static_cast<const sy_grpc_service*>(binding.entry);
   };
-  for (const auto& binding : come)
-    check(view(binding.key), service_of(binding));
+  for (const auto& binding : come) {
+    try {
+      check(view(binding.key), service_of(binding));
+    } catch (const Failure& failure) {
+      throw refusal_of(binding, failure);
+    }
+  }
 
   const std::unique_lock lock{mutex_};
   for (const auto& binding : come) {
@@ -95,7 +101,7 @@ ServiceTable::exchange(std::span<sy_registration* const> gone, std::span<const s
                        std::ranges::find(gone, known->second.registration) == gone.end();
     const auto same = [&](const auto& other) { return view(other.key) == view(binding.key); };
     if (stays || std::ranges::count_if(come, same) > 1) {
-      throw Failure{SY_EXISTS, std::string{kTaken}};
+      throw refusal_of(binding, {SY_EXISTS, std::string{kTaken}});
     }
   }
   std::vector<std::string> names;

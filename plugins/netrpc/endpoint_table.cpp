@@ -1,4 +1,5 @@
 #include <switchyard/bytes.hpp>
+#include <switchyard/registrar.hpp>
 
 #include <plugins/netrpc/endpoint_table.hpp>
 #include <proto/netrpc/service_method.hpp>
@@ -18,15 +19,23 @@ bool valid(std::string_view name, const sy_netrpc_endpoint& entry) {
   return split(name).has_value() && entry.call != nullptr;
 }
 
+Failure invalid() {
+  return {SY_INVALID, "an endpoint is named Service.Method and has a call function"};
+}
+
+Failure name_taken() {
+  return {SY_EXISTS, "another endpoint has this name"};
+}
+
 } // namespace
 
-sy_status EndpointTable::add(
+void EndpointTable::add(
     std::string_view name, const sy_netrpc_endpoint& entry, sy_registration* registration) {
-  if (!valid(name, entry)) return SY_INVALID;
+  if (!valid(name, entry)) throw invalid();
   const std::unique_lock lock{mutex_};
   const auto [place, added] =
       endpoints_.try_emplace(std::string{name}, Endpoint{entry, registration});
-  return added ? SY_OK : SY_EXISTS;
+  if (!added) throw name_taken();
 }
 
 void EndpointTable::remove(sy_registration* registration) {
@@ -36,8 +45,8 @@ void EndpointTable::remove(sy_registration* registration) {
   });
 }
 
-sy_status
-EndpointTable::exchange(std::span<sy_registration* const> gone, std::span<const sy_binding> come) {
+void EndpointTable::exchange(
+    std::span<sy_registration* const> gone, std::span<const sy_binding> come) {
   const auto goes = [gone](const auto& endpoint) {
     return std::ranges::find(gone, endpoint.second.registration) != gone.end();
   };
@@ -46,12 +55,12 @@ EndpointTable::exchange(std::span<sy_registration* const> gone, std::span<const 
   std::erase_if(next, goes);
   for (const auto& binding : come) {
     const auto& entry = *static_cast<const sy_netrpc_endpoint*>(binding.entry);
-    if (!valid(view(binding.key), entry)) return SY_INVALID;
+    if (!valid(view(binding.key), entry)) throw refusal_of(binding, invalid());
     const Endpoint endpoint{entry, binding.registration};
-    if (!next.try_emplace(std::string{view(binding.key)}, endpoint).second) return SY_EXISTS;
+    if (!next.try_emplace(std::string{view(binding.key)}, endpoint).second)
+      throw refusal_of(binding, name_taken());
   }
   endpoints_.swap(next);
-  return SY_OK;
 }
 
 EndpointTable::Missing

@@ -50,18 +50,16 @@ class EndpointTable {
 public:
   explicit EndpointTable(const sy_journal& journal) noexcept : journal_{journal} {}
 
-  /// Adds an endpoint; `registration` is null for one of the plugin's own. SY_EXISTS when the name
-  /// is taken, SY_INVALID when it has no dot or the entry no function.
-  [[nodiscard]] sy_status
-  add(std::string_view name, const sy_netrpc_endpoint& entry, sy_registration* registration);
+  /// Adds an endpoint; `registration` is null for one of the plugin's own. Throws Failure:
+  /// SY_EXISTS when the name is taken, SY_INVALID when it has no dot or the entry no function.
+  void add(std::string_view name, const sy_netrpc_endpoint& entry, sy_registration* registration);
 
   /// Once it has returned, find() gives out no use of `registration` any more.
   void remove(sy_registration* registration);
 
-  /// remove() for each of `gone` and add() for each of `come`, in one step for find(). SY_OK, or
-  /// nothing has changed.
-  [[nodiscard]] sy_status
-  exchange(std::span<sy_registration* const> gone, std::span<const sy_binding> come);
+  /// remove() for each of `gone` and add() for each of `come`, in one step for find(). When it
+  /// throws, nothing has changed.
+  void exchange(std::span<sy_registration* const> gone, std::span<const sy_binding> come);
 
   enum class Missing : std::uint8_t { Nothing, Method, Service, Dot };
 

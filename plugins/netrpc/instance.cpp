@@ -21,12 +21,6 @@ constexpr std::uint64_t kTimeoutMax = 86'400'000'000'000;
 // Of what Connection::at_rest() gives: another number when that changes.
 constexpr std::uint32_t kConnectionFormat = 1;
 
-void throw_unless_taken(sy_status status) {
-  if (status == SY_EXISTS) throw Failure{status, "another endpoint has this name"};
-  if (status != SY_OK)
-    throw Failure{status, "an endpoint is named Service.Method and has a call function"};
-}
-
 } // namespace
 
 Instance::Share::Share(Instance& instance, const sy_dial* dial, std::uint32_t index)
@@ -63,8 +57,7 @@ Instance::Instance(Host host, std::string_view config)
   for (std::uint32_t index = 0; index < loops_api_.count; ++index) {
     shares_.push_back(std::make_unique<Share>(*this, dial, index));
   }
-  const auto added = endpoints_.add(kStatusPing, status_ping(), nullptr);
-  BOOST_VERIFY(added == SY_OK);
+  endpoints_.add(kStatusPing, status_ping(), nullptr);
 }
 
 Instance::~Instance() = default;
@@ -122,11 +115,11 @@ void Instance::begin_drain() {
 
 void Instance::bind(
     std::string_view key, const sy_netrpc_endpoint& entry, sy_registration* registration) {
-  throw_unless_taken(endpoints_.add(key, entry, registration));
+  endpoints_.add(key, entry, registration);
 }
 
 void Instance::exchange(std::span<sy_registration* const> gone, std::span<const sy_binding> come) {
-  throw_unless_taken(endpoints_.exchange(gone, come));
+  endpoints_.exchange(gone, come);
 }
 
 void Instance::end_soon(const sy_registration* registration, std::uint32_t) {

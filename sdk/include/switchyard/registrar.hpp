@@ -11,6 +11,12 @@
 
 namespace switchyard {
 
+/// What exchange() throws when it does not take `binding`: of a whole set the host cannot say
+/// which.
+[[nodiscard]] inline Failure refusal_of(const sy_binding& binding, const Failure& why) {
+  return {why.status(), '"' + std::string{view(binding.key)} + "\": " + why.what()};
+}
+
 /// Makes the head of a registrar's table of the class of its plugin, Plugin<T>. `T` has
 ///
 ///     using Entry = sy_netrpc_endpoint; // what is registered; begins with its struct_size

@@ -23,6 +23,17 @@ TEST(GrpcInflationBudget, IsOwedWhatThreadsHaveSpentAtOnce) {
   EXPECT_EQ(budget.most(0, 1h), kBurst);
 }
 
+TEST_F(Grpc, NamesTheServiceForWhichItRefusesAnExchange) {
+  const auto entry = service.entry();
+  for (const std::string key : {"test.Service", "no name"}) {
+    const sy_binding come[] = {
+        {nullptr, text("test.Good"), &entry, sizeof entry},
+        {nullptr, text(key), &entry, sizeof entry}};
+    EXPECT_NE(services().registrar.exchange(instance, nullptr, 0, come, 2, &error), SY_OK);
+    EXPECT_THAT(error.text, testing::StartsWith('"' + key + "\": "));
+  }
+}
+
 TEST(GrpcPeers, AreFoundByTheirDescriptor) {
   Peers peers;
   sy_connection_info info{};

@@ -65,8 +65,8 @@ struct Server final : Loop::Owner {
         .context = nullptr,
         .call = [](void*, sy_netrpc_call* call, sy_bytes body) { call->api->reply(call, body); },
         .cancel = nullptr};
-    if (endpoints.add("Status.Ping", status_ping(), nullptr) != SY_OK) std::abort();
-    if (endpoints.add("Echo.Echo", echo, nullptr) != SY_OK) std::abort();
+    endpoints.add("Status.Ping", status_ping(), nullptr);
+    endpoints.add("Echo.Echo", echo, nullptr);
   }
 
   void loop_is_quiet() override {}

@@ -94,6 +94,17 @@ TEST_F(NetrpcEndpoints, AreRefusedWithASentence) {
   }
 }
 
+TEST_F(NetrpcEndpoints, AreNamedWhenAnExchangeIsRefusedForThem) {
+  Endpoint endpoint;
+  const auto entry = endpoint.entry();
+  for (const std::string key : {"Status.Ping", "Ping"}) {
+    const sy_binding come[] = {
+        {nullptr, text("A.B"), &entry, sizeof entry}, {nullptr, text(key), &entry, sizeof entry}};
+    EXPECT_NE(endpoints().registrar.exchange(instance, nullptr, 0, come, 2, &error), SY_OK);
+    EXPECT_THAT(error.text, testing::StartsWith('"' + key + "\": "));
+  }
+}
+
 TEST_F(NetrpcEndpoints, CanBeCalledInProcess) {
   Done ping;
   EXPECT_EQ(invoke("Status.Ping", "\x80", ping), SY_OK);
