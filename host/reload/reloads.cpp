@@ -468,26 +468,31 @@ Reloads::Reload::Fault Reloads::Reload::flip() {
   return std::nullopt;
 }
 
-/// An exclusive plugin comes last, for nobody serves while it is handed over. Those that join are
-/// called only once that has gone well, for nobody can undo what a call has done.
+/// An exclusive plugin comes last, for nobody serves while it is handed over. Those that did not
+/// serve are called only once that has gone well, for nobody can undo what a call has done.
 Reloads::Reload::Fault Reloads::Reload::change_hands() {
   Fresh* exclusive = nullptr;
+  std::vector<const Fresh*> newcomers;
   for (auto& fresh : fresh_) {
-    if (fresh.hand_over) exclusive = &fresh;
-    if (fresh.hand_over || fresh.joins) continue;
-    if (auto fault = promote(fresh)) return fault;
+    if (fresh.hand_over) {
+      exclusive = &fresh;
+    } else if (fresh.generation->origin().arrival == Arrival::Newcomer) {
+      newcomers.push_back(&fresh);
+    } else if (auto fault = promote(fresh)) {
+      return fault;
+    }
   }
   if (exclusive != nullptr) {
     if (auto fault = at(*exclusive->wanted, hand_over(*exclusive))) return fault;
   }
-  for (const auto& fresh : fresh_) {
-    if (!fresh.joins) continue;
-    if (auto fault = at(*fresh.wanted, fresh.generation->take_registrations(nullptr))) return fault;
+  for (const auto* fresh : newcomers) {
+    if (auto fault = promote(*fresh)) return fault;
   }
   return exclusive != nullptr ? promote(*exclusive) : std::nullopt;
 }
 
 Reloads::Reload::Fault Reloads::Reload::promote(const Fresh& fresh) {
+  if (fresh.joins) return at(*fresh.wanted, fresh.generation->take_registrations(nullptr));
   const auto changed = host::change_hands(reloads_.around.plugins, *fresh.plugin);
   if (!changed) return at(*fresh.wanted, changed);
   fresh.generation->announce();

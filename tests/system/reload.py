@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A running server follows its configuration file: all of a change, or nothing of it."""
 
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -377,6 +378,21 @@ class Together(Reload):
         server = self.start(plugins={"first": self.counter(name="one")}, swap={"pause": "1ms"})
         self.write(server, plugins={"first": self.counter("slow_in_take_over", "one")}, swap={"pause": "20s"})
         self.assertEqual(self.reload(server)["plugin", "first"], "changed")
+
+    def test_nobody_calls_a_plugin_that_did_not_serve_while_a_hand_over_can_fail(self):
+        unknown = wire.response(method="Answer.Now", error="rpc: can't find service Answer.Now")
+        for before in ({}, {"answerer": {"library": version("swapped_fail_in_init")}}):
+            name = f"counter{len(before)}"
+            plugins = {**NETRPC, "first": self.counter(name=name), **before}
+            server = self.start(host={"on_plugin_failure": "continue"}, swap={"pause": "1s"}, plugins=plugins)
+            changed = {"first": self.counter("slow_in_take_over", name), "answerer": {"library": version("answerer")}}
+            self.write(server, plugins=plugins | changed)
+            with concurrent.futures.ThreadPoolExecutor() as beside:
+                refused = beside.submit(self.refused, server)
+                server.wait_for_line("exclusive takes over")
+                with wire.dial(server.address) as connection:
+                    wire.call(connection, wire.request(method="Answer.Now"), unknown, bytes([wire.RPC]))
+                self.assertIn("swap.pause is 1 s", refused.result())
 
     def test_two_exclusive_plugins_one_after_the_other(self):
         for name in ("one", "two"):
