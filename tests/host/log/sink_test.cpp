@@ -100,9 +100,17 @@ TEST_P(SinkInto, LosesLinesThatNobodyReadsAndSaysHowMany) {
   }
   while (!read_.ends_with("again\n"))
     ASSERT_TRUE(read(60s));
-  EXPECT_THAT(read_, testing::HasSubstr("\nstandard error took no more: lines are lost count="));
-  if (sink_->lost() == lost) {
-    EXPECT_THAT(read_, testing::EndsWith("count=" + std::to_string(lost) + "\nagain\n"));
+
+  // A terminal may get room in between, as the kernel moves its bytes on: the loss is told in parts
+  // then. It may also take half of such a line, which is said again.
+  const std::string notice = "\nstandard error took no more: lines are lost count=";
+  std::uint64_t told = 0;
+  for (auto at = read_.find(notice); at != std::string::npos; at = read_.find(notice, at + 1))
+    told += std::strtoull(&read_[at + notice.size()], nullptr, 10);
+  if (::isatty(ends_[1]) == 1) {
+    EXPECT_GE(told, sink_->lost());
+  } else {
+    EXPECT_EQ(told, sink_->lost());
   }
 }
 
