@@ -80,7 +80,7 @@ public:
 
   /// As sy_journal.add. `owner` is whatever identifies the registrant, `name` its name. SY_EXISTS
   /// when somebody has `key` there already; what is kept aside of the same name does not count.
-  /// Every registrar that is there must take it.
+  /// Every registrar that is there must take it, unless it is kept aside or withheld from that one.
   [[nodiscard]] sy_status
   add(const void* owner,
       std::string_view name,
