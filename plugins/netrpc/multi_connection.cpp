@@ -28,13 +28,13 @@ MultiConnection::MultiConnection(
   ++loop.count.sessions;
   session().go_on_with(open);
   for (const auto& resting : open) {
-    auto& stream = streams_.emplace_back(Stream{.id = resting.id});
+    auto& stream = insert(resting.id);
     if (!resting.finished) begin_conversation(stream);
   }
 }
 
 MultiConnection::~MultiConnection() {
-  for (auto& stream : streams_)
+  for (auto& [id, stream] : streams_)
     end_conversation(stream);
   --loop().count.sessions;
 }
@@ -54,8 +54,8 @@ void MultiConnection::begin_drain() {
 // Consul's agents keep streams for minutes, whatever a GoAway has said, and a call fails that finds
 // one ended.
 std::optional<std::vector<std::byte>> MultiConnection::at_rest() {
-  const auto works = [](const Stream& stream) {
-    const auto& conversation = stream.conversation;
+  const auto works = [](const auto& stream) {
+    const auto& conversation = stream.second.conversation;
     return conversation && (conversation->held_up() || !conversation->unserved().empty());
   };
   if (std::ranges::any_of(streams_, works)) return std::nullopt;
@@ -114,8 +114,8 @@ void MultiConnection::go_on_with_held_back() {
 /// It may be over afterwards.
 void MultiConnection::for_each_conversation(void (*act)(Conversation&)) {
   std::vector<std::uint32_t> ids;
-  for (const auto& stream : streams_)
-    ids.push_back(stream.id);
+  for (const auto& [id, stream] : streams_)
+    ids.push_back(id);
   for (const auto id : ids) {
     if (auto* conversation = this->conversation(id)) act(*conversation);
     close_if_over(id);
@@ -123,14 +123,13 @@ void MultiConnection::for_each_conversation(void (*act)(Conversation&)) {
 }
 
 void MultiConnection::on_open(std::uint32_t id) {
-  const auto place = std::ranges::lower_bound(streams_, id, {}, &Stream::id);
-  begin_conversation(*streams_.insert(place, {.id = id}));
+  begin_conversation(insert(id));
   session().accept(id);
 }
 
 void MultiConnection::on_data(std::uint32_t id, std::span<const std::byte> bytes) {
-  const auto stream = find(id);
-  if (stream == streams_.end()) return;
+  auto* const stream = find(id);
+  if (stream == nullptr) return;
   if (stream->conversation) {
     stream->conversation->receive(bytes);
     pace_.heard(stream->mark, stream->conversation->busy());
@@ -213,37 +212,40 @@ void MultiConnection::time_out(Conversation& conversation) {
   end_turn();
 }
 
-std::vector<MultiConnection::Stream>::iterator MultiConnection::find(std::uint32_t id) {
-  const auto place = std::ranges::lower_bound(streams_, id, {}, &Stream::id);
-  return place != streams_.end() && place->id == id ? place : streams_.end();
+MultiConnection::Stream& MultiConnection::insert(std::uint32_t id) {
+  return streams_.try_emplace(id, id).first->second;
+}
+
+MultiConnection::Stream* MultiConnection::find(std::uint32_t id) {
+  const auto place = streams_.find(id);
+  return place == streams_.end() ? nullptr : &place->second;
 }
 
 Conversation* MultiConnection::conversation(std::uint32_t id) {
-  const auto stream = find(id);
-  return stream == streams_.end() ? nullptr : stream->conversation.get();
+  auto* const stream = find(id);
+  return stream != nullptr && stream->conversation ? &*stream->conversation : nullptr;
 }
 
 /// Closes our side of a stream whose conversation is over.
 void MultiConnection::close_if_over(std::uint32_t id) {
-  const auto stream = find(id);
-  if (stream == streams_.end() || !stream->conversation || !stream->conversation->over()) return;
+  auto* const stream = find(id);
+  if (stream == nullptr || !stream->conversation || !stream->conversation->over()) return;
 
   session().finish(id);
   end_conversation(*stream);
-  if (!session().is_open(id)) streams_.erase(stream);
+  if (!session().is_open(id)) streams_.erase(id);
   finish_if_drained();
 }
 
 void MultiConnection::forget(std::uint32_t id) {
-  const auto stream = find(id);
-  if (stream == streams_.end()) return;
+  auto* const stream = find(id);
+  if (stream == nullptr) return;
   end_conversation(*stream);
-  streams_.erase(stream);
+  streams_.erase(id);
 }
 
 void MultiConnection::begin_conversation(Stream& stream) {
-  stream.conversation =
-      std::make_unique<Conversation>(loop(), *this, stream.id, Audience::Authenticated);
+  stream.conversation.emplace(loop(), *this, stream.id, Audience::Authenticated);
   const auto left = leaving_ == Leaving::Left;
   if (leaving_ != Leaving::No)
     stream.conversation->drain(left ? Conversation::Reuse::No : Conversation::Reuse::Possible);

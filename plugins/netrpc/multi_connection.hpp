@@ -4,6 +4,9 @@
 #include <plugins/netrpc/read_pace.hpp>
 #include <plugins/netrpc/yamux_connection.hpp>
 
+#include <map>
+#include <optional>
+
 namespace switchyard::netrpc {
 
 /// A yamux session with a conversation in each stream: tag 4, ALPN consul/rpc-multi. Deletes
@@ -25,10 +28,12 @@ private:
 
   /// A stream of the session; one whose conversation is over waits for the peer to finish it too.
   struct Stream {
-    std::uint32_t id;
+    explicit Stream(std::uint32_t number) noexcept : id{number} {}
+
+    const std::uint32_t id;
     std::uint32_t dropped = 0; ///< bytes that came after that
     ReadPace::Mark mark = 0;
-    std::unique_ptr<Conversation> conversation{};
+    std::optional<Conversation> conversation;
   };
 
   ~MultiConnection() override;
@@ -75,7 +80,8 @@ private:
 
   [[nodiscard]] const std::string& remote() const noexcept override { return Connection::remote(); }
 
-  [[nodiscard]] std::vector<Stream>::iterator find(std::uint32_t id);
+  [[nodiscard]] Stream& insert(std::uint32_t id);
+  [[nodiscard]] Stream* find(std::uint32_t id);
   [[nodiscard]] Conversation* conversation(std::uint32_t id);
   void for_each_conversation(void (*act)(Conversation&));
   void close_if_over(std::uint32_t id);
@@ -88,7 +94,7 @@ private:
   void end_farewell();
   static void farewell_over(void* self);
 
-  std::vector<Stream> streams_; ///< ascending ids; the same as the session's
+  std::map<std::uint32_t, Stream> streams_; ///< the same as the session's
   std::uint32_t conversations_ = 0;
   ReadPace pace_;
   Deadline farewell_; ///< of the peer's answer to it, then of what it sent before

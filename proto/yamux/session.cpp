@@ -16,9 +16,6 @@ constexpr std::uint16_t bits(Flag flag) {
 // Go's client gives up two ids earlier than the type does; so do we.
 constexpr std::uint32_t kLastId = std::numeric_limits<std::uint32_t>::max() - 2;
 
-// Shrinking below this saves less than an allocation costs.
-constexpr std::size_t kStreamsKept = 16;
-
 } // namespace
 
 Session::Session(Role role, const Limits& limits, std::chrono::nanoseconds now)
@@ -185,17 +182,17 @@ void Session::resume(Events& events) {
       held_back_ = true;
       return;
     }
-    const auto rest = std::ranges::upper_bound(streams_, last, {}, &Stream::id);
-    const auto next = std::find_if(rest, streams_.end(), [](const Stream& stream) {
-      return stream.wants_to_write && stream.send_window > 0;
-    });
-    if (next == streams_.end() || (around && next->id > end)) {
+    const auto next =
+        std::find_if(streams_.upper_bound(last), streams_.end(), [](const auto& each) {
+          return each.second.wants_to_write && each.second.send_window > 0;
+        });
+    if (next == streams_.end() || (around && next->first > end)) {
       if (std::exchange(around, true)) return;
       last = 0;
       continue;
     }
-    last = resumed_ = next->id;
-    next->wants_to_write = false;
+    last = resumed_ = next->first;
+    next->second.wants_to_write = false;
     events.on_writable(last);
   }
 }
@@ -279,12 +276,12 @@ void Session::say_farewell() {
 std::optional<std::vector<RestingStream>> Session::at_rest() const {
   if (header_filled_ > 0 || payload_left_ > 0 || output_.size() > 0) return std::nullopt;
   std::vector<RestingStream> resting;
-  for (const auto& stream : streams_) {
+  for (const auto& [id, stream] : streams_) {
     const auto consumed = stream.finished || stream.receive_window + stream.grantable == kWindow;
     const auto accepted = stream.opened_by_peer && stream.acknowledged;
     if (!consumed || !accepted || stream.peer_finished || stream.wants_to_write)
       return std::nullopt;
-    resting.push_back({stream.id, stream.send_window, stream.receive_window, stream.finished});
+    resting.push_back({id, stream.send_window, stream.receive_window, stream.finished});
   }
   return resting;
 }
@@ -292,14 +289,14 @@ std::optional<std::vector<RestingStream>> Session::at_rest() const {
 void Session::go_on_with(std::span<const RestingStream> streams) {
   BOOST_ASSERT(streams_.empty());
   for (const auto& stream : streams) {
-    streams_.push_back(
-        {.id = stream.id,
-         .send_window = stream.send_window,
-         .receive_window = stream.receive_window,
-         .grantable = kWindow - stream.receive_window,
-         .opened_by_peer = true,
-         .acknowledged = true,
-         .finished = stream.finished});
+    insert(stream.id) = {
+        .id = stream.id,
+        .send_window = stream.send_window,
+        .receive_window = stream.receive_window,
+        .grantable = kWindow - stream.receive_window,
+        .opened_by_peer = true,
+        .acknowledged = true,
+        .finished = stream.finished};
   }
 }
 
@@ -321,7 +318,7 @@ boost::system::result<void> Session::advance(std::chrono::nanoseconds now) {
 /// Of the largest one alone: once that has arrived the peer answers it, or grants more.
 std::chrono::nanoseconds Session::time_for_requests() const noexcept {
   std::uint32_t largest = 0;
-  for (const auto& stream : streams_) {
+  for (const auto& [id, stream] : streams_) {
     if (!stream.opened_by_peer) largest = std::max(largest, stream.unanswered);
   }
   const std::chrono::nanoseconds needed = std::chrono::seconds{largest / limits_->slowest_link};
@@ -339,13 +336,12 @@ void Session::expect(std::chrono::nanoseconds now) noexcept {
 }
 
 bool Session::is_open(std::uint32_t id) const noexcept {
-  const auto place = std::ranges::lower_bound(streams_, id, {}, &Stream::id);
-  return place != streams_.end() && place->id == id;
+  return streams_.contains(id);
 }
 
 Session::Stream* Session::find(std::uint32_t id) noexcept {
-  const auto place = std::ranges::lower_bound(streams_, id, {}, &Stream::id);
-  return place != streams_.end() && place->id == id ? &*place : nullptr;
+  const auto place = streams_.find(id);
+  return place == streams_.end() ? nullptr : &place->second;
 }
 
 Session::Stream& Session::at(std::uint32_t id) noexcept {
@@ -355,17 +351,12 @@ Session::Stream& Session::at(std::uint32_t id) noexcept {
 }
 
 Session::Stream& Session::insert(std::uint32_t id) {
-  const auto place = std::ranges::lower_bound(streams_, id, {}, &Stream::id);
-  return *streams_.insert(place, Stream{.id = id});
+  return streams_.emplace(id, Stream{.id = id}).first->second;
 }
 
 void Session::erase(std::uint32_t id) {
-  auto& stream = at(id);
-  acknowledge(stream);
-  streams_.erase(streams_.begin() + (&stream - streams_.data()));
-  if (streams_.size() < streams_.capacity() / 4 && streams_.capacity() > kStreamsKept) {
-    streams_.shrink_to_fit();
-  }
+  acknowledge(at(id));
+  streams_.erase(id);
 }
 
 // Gives the place in the backlog back.

@@ -5,6 +5,7 @@
 #include <proto/yamux/output.hpp>
 #include <proto/yamux/resting.hpp>
 
+#include <map>
 #include <optional>
 
 namespace switchyard::yamux {
@@ -132,7 +133,7 @@ private:
   boost::system::result<void> on_peer_go_away(std::uint32_t code, Events& events);
 
   const Limits* limits_;
-  std::vector<Stream> streams_; ///< ascending ids
+  std::map<std::uint32_t, Stream> streams_; ///< a tree, for the peer chooses the ids
   Output output_;
   std::chrono::nanoseconds deadline_;
 
