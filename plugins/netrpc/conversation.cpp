@@ -108,7 +108,7 @@ std::span<const std::byte> Conversation::unserved() const noexcept {
 }
 
 bool Conversation::may_begin() const {
-  return !busy() && !closing_ && !outgoing_ && owner_.may_begin();
+  return !busy() && !closing_ && !outgoing_ && owner_.may_begin(stream_);
 }
 
 /// Serves the requests that are whole, up to the first that is not answered at once. Returns how
@@ -322,7 +322,7 @@ bool Conversation::waits_for_connection() {
     loop_.deadlines.arm_after(outgoing_->overdue, loop_.config.write_timeout);
     return true;
   }
-  if (!incoming_ || owner_.may_begin()) return false;
+  if (!incoming_ || owner_.may_begin(stream_)) return false;
   loop_.deadlines.arm_after(incoming_->overdue, loop_.config.request_timeout);
   return true;
 }

@@ -106,9 +106,12 @@ void MultiConnection::make_progress() {
 }
 
 void MultiConnection::go_on_with_held_back() {
-  if (!held_back_ || !may_begin()) return; // asked for each reset: a peer can send many
-  held_back_ = false;
-  for_each_conversation([](Conversation& conversation) { conversation.go_on(); });
+  while (!held_back_.empty() && has_room()) {
+    const auto id = held_back_.front().id;
+    held_back_.pop_front();
+    if (auto* conversation = this->conversation(id)) conversation->go_on();
+    close_if_over(id);
+  }
 }
 
 /// It may be over afterwards.
@@ -166,12 +169,15 @@ void MultiConnection::on_writable(std::uint32_t id) {
   close_if_over(id);
 }
 
-bool MultiConnection::may_begin() {
-  if (ending()) return false;
-  const auto may = queued() < kQueuedBytesMax && held_output_ < kHeldOutputMax &&
-                   working_ < std::ptrdiff_t{loop().config.max_body_bytes};
-  held_back_ = held_back_ || !may;
-  return may;
+bool MultiConnection::has_room() const {
+  return !ending() && queued() < kQueuedBytesMax && held_output_ < kHeldOutputMax &&
+         working_ < std::ptrdiff_t{loop().config.max_body_bytes};
+}
+
+bool MultiConnection::may_begin(std::uint32_t id) {
+  if (has_room()) return true;
+  if (auto& stream = streams_.at(id); !stream.is_linked()) held_back_.push_back(stream);
+  return false;
 }
 
 // hashicorp/yamux gives a session up whose pings are not answered within 10 s: they are read even

@@ -4,6 +4,8 @@
 #include <plugins/netrpc/read_pace.hpp>
 #include <plugins/netrpc/yamux_connection.hpp>
 
+#include <boost/intrusive/list.hpp>
+
 #include <map>
 #include <optional>
 
@@ -27,7 +29,8 @@ private:
   };
 
   /// A stream of the session; one whose conversation is over waits for the peer to finish it too.
-  struct Stream {
+  struct Stream : boost::intrusive::list_base_hook<
+                      boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
     explicit Stream(std::uint32_t number) noexcept : id{number} {}
 
     const std::uint32_t id;
@@ -65,7 +68,7 @@ private:
 
   void consumed(std::uint32_t id, std::size_t count) override { session().consumed(id, count); }
 
-  [[nodiscard]] bool may_begin() override;
+  [[nodiscard]] bool may_begin(std::uint32_t id) override;
   void hold(std::ptrdiff_t input, std::ptrdiff_t output) override;
   [[nodiscard]] bool holds_answers() const noexcept override;
 
@@ -85,6 +88,7 @@ private:
   [[nodiscard]] Conversation* conversation(std::uint32_t id);
   void for_each_conversation(void (*act)(Conversation&));
   void close_if_over(std::uint32_t id);
+  [[nodiscard]] bool has_room() const;
   void go_on_with_held_back();
   void forget(std::uint32_t id);
   void begin_conversation(Stream& stream);
@@ -95,11 +99,12 @@ private:
   static void farewell_over(void* self);
 
   std::map<std::uint32_t, Stream> streams_; ///< the same as the session's
+  /// Those that were told not to begin, in that order.
+  boost::intrusive::list<Stream, boost::intrusive::constant_time_size<false>> held_back_;
   std::uint32_t conversations_ = 0;
   ReadPace pace_;
   Deadline farewell_; ///< of the peer's answer to it, then of what it sent before
   Leaving leaving_ = Leaving::No;
-  bool held_back_ = false; ///< a conversation was told not to begin
   std::ptrdiff_t held_input_ = 0;
   std::ptrdiff_t held_output_ = 0;
   std::ptrdiff_t working_ = 0; ///< bytes of requests that endpoints have

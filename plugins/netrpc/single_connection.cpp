@@ -89,7 +89,7 @@ std::size_t SingleConnection::write(std::uint32_t, std::span<const std::byte> by
 }
 
 // One answer that does not fit holds up the next request by itself: they are one stream.
-bool SingleConnection::may_begin() {
+bool SingleConnection::may_begin(std::uint32_t) {
   return !ending() && !has_heir();
 }
 

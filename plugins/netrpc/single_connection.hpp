@@ -32,7 +32,7 @@ private:
 
   void consumed(std::uint32_t, std::size_t) override {}
 
-  [[nodiscard]] bool may_begin() override;
+  [[nodiscard]] bool may_begin(std::uint32_t) override;
   void hold(std::ptrdiff_t input, std::ptrdiff_t output) override;
 
   [[nodiscard]] bool holds_answers() const noexcept override { return true; }

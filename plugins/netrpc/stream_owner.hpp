@@ -29,8 +29,8 @@ public:
   virtual void consumed(std::uint32_t stream, std::size_t count) = 0;
 
   /// False while so much waits for the peer that no further request should be begun;
-  /// Conversation::go_on() follows.
-  [[nodiscard]] virtual bool may_begin() = 0;
+  /// Conversation::go_on() follows, for the streams in the order in which they were told so.
+  [[nodiscard]] virtual bool may_begin(std::uint32_t stream) = 0;
 
   /// Conversations hold `input` more (or less) bytes of unfinished requests, `output` of answers.
   virtual void hold(std::ptrdiff_t input, std::ptrdiff_t output) = 0;

@@ -24,7 +24,7 @@ public:
 
   void consumed(std::uint32_t, std::size_t count) override { taken += count; }
 
-  bool may_begin() override { return true; }
+  bool may_begin(std::uint32_t) override { return true; }
 
   void hold(std::ptrdiff_t input, std::ptrdiff_t) override { held += input; }
 

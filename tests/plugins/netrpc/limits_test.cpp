@@ -111,6 +111,31 @@ TEST_F(NetrpcConfigured, CountsNoTimeInWhichItHasHeldTheConnectionBack) {
   EXPECT_EQ(client.receive(late, 40), response(1, "Status.Ping"));
 }
 
+TEST_F(NetrpcConfigured, BeginsRequestsThatWereHeldBackInTheirOrder) {
+  bring_up(R"({"max_body_bytes": 2000})"); // one of these requests at a time
+  Endpoint slow;
+  offer("Slow.Get", slow);
+  YamuxPeer client{open(kMulti)};
+  std::map<char, std::uint32_t> streams;
+  for (const char name : std::string_view{"abcd"})
+    streams[name] = client.open();
+  const std::string asked = "bdac";
+  for (const char name : asked) {
+    auto body = filler(2000);
+    body.back() = name;
+    client.send(streams[name], request(1, "Slow.Get", body));
+  }
+  settle();
+  std::string begun;
+  while (begun.size() < asked.size()) {
+    const auto held = slow.take();
+    begun += held.body.back();
+    reply(held, "\xc3");
+  }
+  EXPECT_EQ(begun, asked);
+  settle();
+}
+
 TEST_F(NetrpcLimits, ResetsOnlyTheStreamThatDoesNotFinishItsRequest) {
   YamuxPeer client{open(kMulti)};
   const auto slow = client.open(request(1, "Status.Ping").substr(0, 20));
