@@ -204,7 +204,7 @@ void Connection::put(Flow& flow, std::span<const sy_bytes> slices) {
   const auto rest = to_c(std::span<const std::byte>{flow.writing});
   status = flow.to->api->write(flow.to, &rest, 1, &Connection::written, &flow);
   if (status != SY_OK) {
-    flow.writing = {};
+    flow.writing = std::vector<std::byte>{};
     return lose(flow, flow.to, status);
   }
   // gRPC always reads; a client may not.
@@ -216,7 +216,7 @@ void Connection::put(Flow& flow, std::span<const sy_bytes> slices) {
 void Connection::written(void* context, sy_status status, std::size_t) {
   auto& flow = *static_cast<Flow*>(context);
   auto& connection = flow.connection;
-  flow.writing = {};
+  flow.writing = std::vector<std::byte>{};
   if (&flow == &connection.outward_) connection.stop_timer(connection.stall_timer_);
   if (status != SY_OK) connection.lose(flow, flow.to, status);
   connection.end_turn();

@@ -115,7 +115,7 @@ void ClientSession::send(Stream& stream, sy_netrpc_invocation& invocation) {
   stream.seq = next_seq_++;
   append_request_header(stream.request, stream.seq, invocation.method());
   stream.request.insert(stream.request.end(), invocation.body.begin(), invocation.body.end());
-  invocation.body = {};
+  invocation.body = std::vector<std::byte>{};
   write_on(stream);
   expect_answer();
 }
@@ -123,7 +123,7 @@ void ClientSession::send(Stream& stream, sy_netrpc_invocation& invocation) {
 void ClientSession::write_on(Stream& stream) {
   stream.sent += session().write(stream.id, std::span{stream.request}.subspan(stream.sent));
   if (stream.sent < stream.request.size()) return;
-  stream.request = {};
+  stream.request = std::vector<std::byte>{};
   stream.sent = 0;
 }
 
@@ -166,14 +166,13 @@ ClientSession::read_answer(Stream& stream, std::span<const std::byte> bytes) con
 void ClientSession::take_answer(Stream& stream, const Answer& answer, std::size_t received) {
   if (answer.seq != stream.seq) return discard(stream);
 
-  const auto whole = std::move(stream.answer); // `answer` points into it
+  const auto whole = std::exchange(stream.answer, {}); // `answer` points into it
   sy_netrpc_invocation::Pointer invocation;
   const auto all_sent = stream.request.empty();
   const auto all_well = all_sent && answer.error.empty() && answer.size == received;
   if (all_well && !retired_ && idle_.size() < kIdleStreamsMax) {
     invocation = std::exchange(stream.invocation, nullptr);
     --calls_;
-    stream.answer = {};
     stream.body.reset();
     idle_.push_back(stream.id);
   } else {

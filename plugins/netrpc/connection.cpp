@@ -117,7 +117,7 @@ void Connection::write() {
 void Connection::written(void* self, sy_status status, std::size_t) {
   auto& connection = *static_cast<Connection*>(self);
   connection.loop_.deadlines.disarm(connection.overdue_);
-  connection.writing_ = {};
+  connection.writing_ = std::vector<std::byte>{};
   if (status == SY_OK) {
     connection.make_progress();
   } else {

@@ -61,7 +61,7 @@ void SingleConnection::late(void* self) {
 
 void SingleConnection::consume_output(std::size_t count) {
   if (count == output_.size()) {
-    output_ = {};
+    output_ = std::vector<std::byte>{};
   } else {
     output_.erase(output_.begin(), output_.begin() + static_cast<std::ptrdiff_t>(count));
   }

@@ -136,7 +136,7 @@ void Outbound::fill_output() {
     const auto& bytes = request.what.bytes;
     output_.insert(output_.end(), bytes.begin(), bytes.end());
     request.size = bytes.size();
-    request.what.bytes = {};
+    request.what.bytes = Bytes{};
     request.sent = true;
     --unsent_;
   }

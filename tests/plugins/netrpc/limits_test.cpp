@@ -290,6 +290,25 @@ TEST_F(NetrpcLimits, KeepsNoAnswerThatIsTakenForItsLastBytes) {
   EXPECT_LT(allocated() - before, 20 * yamux::kWindow);
 }
 
+TEST_F(NetrpcLimits, KeepsNoBufferForAConnectionThatHasItsAnswer) {
+  constexpr std::uint32_t kSize = 100'000;
+  Endpoint endpoint;
+  offer("KVS.List", endpoint);
+  std::vector<Socket> clients;
+  const auto before = allocated();
+  for (int connections = 0; connections < 50; ++connections) {
+    const auto answer = filler(connections % 2 == 0 ? kSize : 10 * kSize); // at once, and not
+    const auto& client = clients.emplace_back(open(kSingle));
+    client.send(request(1, "KVS.List"));
+    reply(endpoint.take(), answer);
+    settle();
+    const auto expected = response(1, "KVS.List", answer);
+    EXPECT_TRUE(client.receive(expected.size()) == expected);
+  }
+  settle();
+  EXPECT_LT(allocated() - before, 5 * kSize);
+}
+
 TEST_F(NetrpcLimits, OutlivesTenThousandStreamsOpenedAndReset) {
   YamuxPeer client{open(kMulti)};
   for (int i = 0; i < 10'000; ++i)
