@@ -43,7 +43,7 @@ void ClientPool::retire(const ClientSession& session) noexcept {
 void ClientPool::abort() {
   for (const auto& server : servers_) {
     while (!server->waiting.empty())
-      server->waiting.front().finish(SY_CANCELLED);
+      server->waiting.front().finish(SY_REFUSED);
   }
 }
 

@@ -39,7 +39,7 @@ ClientSession::~ClientSession() {
     if (const auto invocation = std::move(stream.invocation)) invocation->finish(status);
   }
   while (!queued_.empty())
-    queued_.front().finish(status);
+    queued_.front().finish(SY_REFUSED); // it may be made again
 }
 
 void ClientSession::start(Waiting& waiting) {

@@ -451,6 +451,17 @@ TEST_F(NetrpcClient, QueuesCallsForWhichThereIsNoStream) {
     EXPECT_EQ(each.outcome().status, SY_CLOSED);
 }
 
+TEST_F(NetrpcClient, SaysOfACallThatNeverHadAStreamThatItWasNotSent) {
+  std::deque<Asked> asked(257);
+  for (auto& each : asked)
+    call(each);
+  auto server = reach_test();
+  settle();
+  server.socket().close();
+  for (auto& each : asked)
+    EXPECT_EQ(each.outcome().status, &each == &asked.back() ? SY_REFUSED : SY_CLOSED);
+}
+
 TEST_F(NetrpcClient, ClosesASessionThatIsNotUsed) {
   Asked asked;
   call(asked);
@@ -568,7 +579,7 @@ TEST_F(NetrpcClient, CancelsItsCallsWhenItIsAborted) {
   const auto dial = dials.take();
   plugin->abort_all(instance);
   EXPECT_EQ(called.outcome().status, SY_CANCELLED);
-  EXPECT_EQ(dialling.outcome().status, SY_CANCELLED);
+  EXPECT_EQ(dialling.outcome().status, SY_REFUSED);
   server.read_to_end();
   dials.failed(dial, SY_REFUSED);
 }
