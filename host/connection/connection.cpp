@@ -324,8 +324,12 @@ void Connection::finish_write(sy_status status, std::size_t transferred) {
 
 sy_status Connection::shutdown_write() {
   write_shut_ = true;
-  if (tls_ != nullptr) tls_->say_goodbye();
-  return ::shutdown(descriptor_.native_handle(), SHUT_WR) == 0 ? SY_OK : SY_CLOSED;
+  if (tls_ == nullptr || tls_->say_goodbye())
+    return ::shutdown(socket(), SHUT_WR) == 0 ? SY_OK : SY_CLOSED;
+  descriptor_.async_wait(Descriptor::wait_write, [self = Ptr{this}](boost::system::error_code) {
+    if (!self->closed_) self->shutdown_write();
+  });
+  return SY_OK;
 }
 
 void Connection::cancel() {

@@ -103,10 +103,13 @@ bool TlsSession::has_pending() const noexcept {
   return SSL_pending(ssl_.get()) > 0 || (SSL_get_shutdown(ssl_.get()) & SSL_RECEIVED_SHUTDOWN) != 0;
 }
 
-void TlsSession::say_goodbye() noexcept {
+bool TlsSession::say_goodbye() noexcept {
+  if (SSL_is_init_finished(ssl_.get()) == 0) return true;
   ERR_clear_error();
-  if (SSL_is_init_finished(ssl_.get()) != 0) SSL_shutdown(ssl_.get());
+  const int result = SSL_shutdown(ssl_.get());
+  const bool waits = result < 0 && SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_WRITE;
   ERR_clear_error();
+  return !waits;
 }
 
 void TlsSession::forgo_goodbye() noexcept {

@@ -86,6 +86,22 @@ TEST_F(TlsConnectionTest, CarriesMoreThanTheSocketHolds) {
   EXPECT_EQ(reader.got, text);
 }
 
+TEST_F(TlsConnectionTest, SaysGoodbyeBehindWhatFillsTheSocket) {
+  const std::string text(50'000, 'x');
+  Reader reader{client, SIZE_MAX};
+  fixture.run([&] {
+    const sy_bytes slice{text.data(), text.size()};
+    std::size_t written = 0;
+    EXPECT_EQ(server->try_write(&slice, 1, written), SY_OK);
+    const int least = 0;
+    EXPECT_EQ(::setsockopt(server->socket(), SOL_SOCKET, SO_SNDBUF, &least, sizeof least), 0);
+    EXPECT_EQ(server->shutdown_write(), SY_OK);
+    reader.go();
+  });
+  EXPECT_EQ(reader.ended.get_future().get(), SY_OK);
+  EXPECT_EQ(reader.got.size(), text.size());
+}
+
 TEST_F(TlsConnectionTest, LeavesTheNextOwnerOfItsSocketsNumberAloneOnceItIsSevered) {
   SocketPair others;
   fixture.run([&] {
