@@ -130,6 +130,7 @@ enum class RefusalCode : std::uint8_t {
   ReloadRenamed,
   NotReloaded,
   NothingToTakeBack,
+  NoWayBack,
   KeptChanged,
   NothingToCallOff,
   Count

@@ -30,6 +30,7 @@ struct SwapRecord {
   bool quarantined = false;              ///< `now` is not started any more; `before` is
   std::optional<KeptVersion> on_trial{}; ///< a canary, or in its rollback window
   bool rolled_back = false; ///< the operator has left `before` for `now`: no crash leads back there
+  bool one_way = false; ///< `before` cannot go on from what `now` writes: nothing leads back there
 
   friend bool operator==(const SwapRecord&, const SwapRecord&) = default;
 };

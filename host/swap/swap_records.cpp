@@ -92,7 +92,8 @@ bool count_crash(SwapRecord& record, const CrashRecord& crash) {
   }
   if (record.quarantined || record.now.sha256 != crash.sha256) return false;
   ++record.crashes;
-  record.quarantined = record.crashes >= kCrashesMax && record.before && !record.rolled_back;
+  record.quarantined =
+      record.crashes >= kCrashesMax && record.before && !record.rolled_back && !record.one_way;
   return record.quarantined;
 }
 
@@ -189,6 +190,9 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
   if (quarantined) {
     about += ": it is quarantined and " + record.before->version + " (sha256 " +
              short_hash(*record.before) + ") is used; the next plugin swap lifts that";
+  } else if (record.one_way && record.before) {
+    about += ": it is started again, for " + record.before->version +
+             " cannot go on from what it writes";
   }
   save();
   return about;
@@ -247,7 +251,11 @@ std::string SwapRecords::committed(
   } else {
     SwapRecord record{
         .now = keep(serving, configured), .before = std::nullopt, .rolled_back = rolled_back};
-    if (before != nullptr) record.before = keep(*before, configured);
+    if (before != nullptr) {
+      record.before = keep(*before, configured);
+      record.one_way = serving.manifest()->exclusive &&
+                       !common_format(serving.manifest()->state, before->manifest()->state);
+    }
     records_[plugin.name()] = std::move(record);
     save();
   }
@@ -274,6 +282,8 @@ OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {
   if (found == records_.end() || found->second.quarantined || !found->second.before)
     return refuse(RefusalCode::NothingToTakeBack, plugin, {});
   const auto version = *found->second.before;
+  if (found->second.one_way)
+    return refuse(RefusalCode::NoWayBack, plugin, {version.version, found->second.now.version});
   const auto gone =
       !owed_.contains(version.copy) && ::access(version.copy.c_str(), F_OK) != 0 && errno == ENOENT;
   if (!gone && sha256_of(version.copy).value_or(version.sha256) == version.sha256)

@@ -227,6 +227,21 @@ class Exclusive(unittest.TestCase):
             words[1] = self.directory / "exclusive_good.so"
             self.assertRegex(command("plugin", "swap", *words, "--dry-run", expected=1), refusal)
 
+    def test_neither_crashes_nor_a_rollback_lead_back_from_there(self):
+        with self.server() as server:
+            self.swap(server, "one_way")
+            sha256 = server.status()["plugins"][0]["sha256"]
+            Process.stop(server)
+            for crashes in (1, 2):
+                server.file.with_name("data").joinpath("crash").write_text(f"plugin=exclusive generation=2 sha256={sha256} signal=11 function=serve()\n")
+                again = Process([BINARY, "serve", "--config", server.file])
+                self.addCleanup(again.kill)
+                again.wait_for_line(r"\bready\b")
+                self.assertEqual(server.status()["plugins"][0]["sha256"], sha256)
+                self.assertRegex(again.log, rf"has crashed {crashes} times?: it is started again, for 1\.0\.0 cannot go on")
+                self.assertIn("has no version to go back to", command("plugin", "rollback", "exclusive", "--socket", server.socket, expected=1))
+                again.stop()
+
     def test_one_that_hangs_while_it_lets_go_serves_no_more(self):
         with self.server() as server:
             self.swap(server, "hang_in_quiesce")
