@@ -146,8 +146,8 @@ public:
   /// `why` of a refusal, or of the wish to take it back.
   void happen(SwapEvent event, const Refusal& why = {});
 
-  /// Before its window is cut short: takes it back if its process has ended since the last look.
-  void look_at_process();
+  /// Before its window is cut short: takes it back for what has happened since the last look.
+  void look_once_more();
 
 private:
   void step();
@@ -277,8 +277,8 @@ void Swaps::Swap::happen(SwapEvent event, const Refusal& why) {
   }
 }
 
-void Swaps::Swap::look_at_process() {
-  if (phase_ == SwapPhase::Window && !last_end(plugin_.serving()).empty()) look(false);
+void Swaps::Swap::look_once_more() {
+  if (phase_ == SwapPhase::Window) look(false);
 }
 
 json::object Swaps::Swap::line_of(std::string_view phase) const {
@@ -552,7 +552,6 @@ std::shared_ptr<Swaps::Swap> Swaps::State::begin(
     std::function<void(const Refusal& why)> failed) {
   if (const auto open = current.find(&plugin); open != current.end()) {
     const auto kept = open->second;
-    kept->look_at_process();
     kept->happen(SwapEvent::Superseded);
   }
   auto begun = std::make_shared<Swap>(*this, plugin, std::move(origin), canary, std::move(failed));
@@ -622,6 +621,8 @@ ControlReply Swaps::swap(
     const auto path = source_of(s.around.config.host, origin.config);
     const auto refusal = refusal_of({name, path, "the command line"}, origin.config);
     if (!refusal.empty()) return failure(refusal);
+    const auto open = s.current.at(plugin);
+    open->look_once_more();
   }
   return s.begin(*plugin, std::move(origin), canary, {})->reply();
 }
@@ -734,7 +735,7 @@ void Swaps::forget(const Generations& plugin) {
 void Swaps::end() {
   auto& s = *state_;
   for (const auto& [plugin, swap] : decltype(s.current){s.current})
-    swap->look_at_process();
+    swap->look_once_more();
   s.wanted.reset();
   while (!s.current.empty()) {
     const auto& [plugin, swap] = *s.current.begin();

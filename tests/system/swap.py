@@ -247,6 +247,15 @@ class Windows(Swap):
             self.assertIn("nothing.so", self.refused(server, "swapped", directory / "nothing.so"))
             self.assertEqual([each["state"] for each in self.plugin(server, "swapped")["generations"]], ["serving", "warm"])
 
+    def test_one_that_is_cut_short_is_judged_first(self):
+        with Server(swap={"window": "1h", "health_interval": "1h"}, plugins={"swapped": {"library": version("swapped_good")}}) as server:
+            self.swap(server, "swapped", version("swapped_turns_bad"))
+            self.refused(server, "swapped", version("swapped_unwell"))
+            self.assertEqual(self.plugin(server, "swapped")["generation"], 1)
+            self.alone(server, "swapped")
+            last = self.swap(server, "swapped", version("swapped_turns_bad"))[-1]["generation"]
+        self.assertIn(f"swap rolled back generation={last} ", server.log)
+
 
 class TrialConnections(Swap):
     def test_are_spoken_on_before_the_flip_and_counted_nowhere(self):
