@@ -129,7 +129,7 @@ struct Instance::State {
     if (done) return done;
     failed(done.error());
     if (done.error().code == CallHung) {
-      retain("a call hangs");
+      stay(); // as its sentence says
     } else {
       end();
     }
@@ -278,9 +278,8 @@ struct Instance::State {
             duration_text(limit) + "\" threads=" + std::to_string(around.control.given_up()));
   }
 
-  /// Its code stays in memory, with whatever that may still reach; nobody calls it any more. A
-  /// failure stays a failure.
-  void retain(const std::string& reason) {
+  /// Its code stays in memory, with whatever that may still reach; nobody calls it any more.
+  void stay() {
     retained = true;
     if (services) {
       services->give_up();
@@ -289,9 +288,17 @@ struct Instance::State {
     }
     if (code) code->stay();
     if (file) file->keep();
-    if (state == PluginState::Failed) return;
-    state = PluginState::Retained;
-    why = "plugin " + config.name + ": its code stays in memory: " + reason;
+  }
+
+  /// stay(), and says why. A failure stays a failure.
+  void retain(const std::string& reason) {
+    stay();
+    if (state == PluginState::Failed) {
+      why += "; its code stays in memory: " + reason;
+    } else {
+      state = PluginState::Retained;
+      why = "plugin " + config.name + ": its code stays in memory: " + reason;
+    }
     log(SY_LOG_WARN, "retained reason=\"" + reason + '"');
   }
 };

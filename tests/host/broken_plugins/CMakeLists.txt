@@ -78,6 +78,7 @@ endforeach()
 fixture(no_instance NO_INSTANCE)
 fixture(fail_in_start FAIL_IN_START)
 fixture(fail_in_activate FAIL_IN_ACTIVATE)
+fixture(fail_with_thread FAIL_IN_ACTIVATE LEAVE_THREAD)
 fixture(no_table NO_TABLE PROVIDES="test.clock/1")
 foreach(what fail_in_drain hang_in_drain drain_in_abort fail_in_stop hang_in_stop hang_in_health leave_thread
     thread_local_object)

@@ -378,6 +378,15 @@ TEST_F(Swapping, LeavesTheOldOneServingWhateverTheNewOneDoes) {
   EXPECT_EQ(follows, 0);
 }
 
+TEST_F(Swapping, SaysWhatKeepsOneThatHasFailed) {
+  start({"one"});
+  EXPECT_THAT(answer(swaps->swap("one", yard.put("fail_with_thread"))), HasSubstr("no peer"));
+  ASSERT_THAT(plugin("one").leaving(), SizeIs(1));
+  EXPECT_THAT(
+      plugin("one").leaving()[0]->why(),
+      HasSubstr("no peer answers; its code stays in memory: 1 thread left"));
+}
+
 TEST_F(Swapping, GoesBackWhenALoopDoesNotFollow) {
   start({"one"});
   stuck = "loop 1 is stuck";
