@@ -313,6 +313,21 @@ TEST_F(Swapping, RefusesAProviderThatWouldDropWhatIsRegistered) {
   EXPECT_THAT(answer(swaps->swap("clock", file)), refused);
 }
 
+TEST_F(Swapping, LeavesAProviderWhileAUserDoesNotLetGoFirst) {
+  yard.config.limits.control_timeout = 4s;
+  start({"clock", "alarm_drain_first"});
+  auto& user = plugin("alarm_drain_first").serving();
+  sy_lease lease{};
+  auto* handle = yard.services.interfaces.open(&user.services(), user.name(), "test.clock/1");
+  ASSERT_EQ(Interfaces::acquire(handle, &lease), SY_OK);
+  EXPECT_THAT(
+      answer(swaps->swap("clock", "")), HasSubstr("plugin alarm_drain_first holds a lease on it"));
+  EXPECT_EQ(plugin("clock").serving().generation(), 1U);
+  EXPECT_TRUE(user.health()) << "it reaches its clock again";
+  Interfaces::release(&lease);
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+}
+
 TEST_F(Swapping, WaitsInARollbackTooForWhoWantsToLetGoFirst) {
   yard.config.swap.window = 1h;
   start({"clock", "alarm_drain_first"});
