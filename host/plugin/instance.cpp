@@ -609,6 +609,10 @@ std::string_view Instance::unwell() const noexcept {
                                                                : std::string_view{};
 }
 
+bool Instance::given_up() const noexcept {
+  return state_->retained && state_->services != nullptr;
+}
+
 PluginState Instance::state() const noexcept {
   return state_->state;
 }

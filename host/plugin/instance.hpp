@@ -233,6 +233,9 @@ public:
   /// why it is lost.
   [[nodiscard]] std::string_view unwell() const noexcept;
 
+  /// Its code stays, and not only because the loader keeps it: something of it may still run.
+  [[nodiscard]] bool given_up() const noexcept;
+
   [[nodiscard]] PluginState state() const noexcept;
   [[nodiscard]] const std::string& why() const noexcept; ///< of Failed and Retained, else empty
   [[nodiscard]] bool code_stays() const noexcept; ///< for good: it is Retained, or Failed that way

@@ -1,5 +1,6 @@
 #include <host/plugin/plugin_set.hpp>
 #include <host/reload/overlap.hpp>
+#include <host/swap/admission.hpp>
 #include <host/swap/users.hpp>
 
 #include <algorithm>
@@ -32,6 +33,11 @@ OrRefusal<void> may_take_users_of(
 /// Only the next generation of the same plugin has it handed over.
 OrRefusal<void> is_no_twin_of(const Instance& other, const Instance& fresh) {
   if (!fresh.manifest()->exclusive || other.manifest()->id != fresh.manifest()->id) return {};
+  if (other.given_up())
+    return refuse(
+        ExclusiveGivenUp,
+        fresh.name(),
+        {std::to_string(other.generation()) + " of plugin " + other.name()});
   return refuse(ReloadTwin, fresh.name(), {other.name()});
 }
 
@@ -56,6 +62,8 @@ OrRefusal<void> may_overlap(
   OrRefusal<void> fits;
   for (const auto& plugin : plugins.plugins()) {
     const auto& serving = plugin->serving();
+    const auto goes = std::ranges::find(removed, plugin->name()) != removed.end();
+    if (fits && goes && !handed_over && serving.given_up()) fits = is_no_twin_of(serving, fresh);
     if (serving.state() != PluginState::Serving) continue;
     if (plugin->name() == fresh.name()) {
       for (const auto* user : all_fresh) {
@@ -64,14 +72,17 @@ OrRefusal<void> may_overlap(
       continue;
     }
     if (fits) fits = may_take_users_of(*plugin, fresh, removed, plugins);
-    const auto goes = std::ranges::find(removed, plugin->name()) != removed.end();
     if (fits && goes && !handed_over) fits = is_no_twin_of(serving, fresh);
   }
+  std::size_t retained = 0; // each time that it was added, it began to count anew
   for (const auto& plugin : plugins.parting()) {
     const auto& leaves = plugin->serving();
-    if (fits && !handed_over && leaves.state() == PluginState::Draining)
+    if (fits && !handed_over && (leaves.state() == PluginState::Draining || leaves.given_up()))
       fits = is_no_twin_of(leaves, fresh);
+    if (plugin->name() == fresh.name()) retained += plugin->retained();
   }
+  if (retained >= kRetainedMax)
+    return refuse(RetainedMax, fresh.name(), {std::to_string(retained)});
   return fits;
 }
 

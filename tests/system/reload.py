@@ -373,6 +373,16 @@ class Together(Reload):
         self.write(server, plugins={"second": self.counter(name="one")})
         self.assertIn("plugin second: is exclusive and still runs as plugin first", self.refused(server))
 
+    def test_nor_beside_one_that_was_given_up(self):
+        server = self.start(plugins={"first": self.counter("hang_in_quiesce", "given_up")}, limits={"control_timeout": "4s"})
+        command("plugin", "swap", "first", version("exclusive_good"), "--socket", server.socket, expected=1)
+        self.write(server, plugins={"second": self.counter(name="given_up")})
+        self.assertIn("generation 1 of plugin first, which was given up, may still be at work", self.refused(server))
+        self.write(server, plugins=swapped())
+        self.reload(server)
+        self.write(server, plugins={"first": self.counter(name="given_up")})
+        self.assertIn("generation 1 of plugin first, which was given up, may still be at work", self.refused(server))
+
     def test_a_hand_over_has_the_pause_of_the_new_file(self):
         (directory / "one").unlink(missing_ok=True)
         server = self.start(plugins={"first": self.counter(name="one")}, swap={"pause": "1ms"})

@@ -3,6 +3,7 @@
 #include <host/plugin/plugin_set.hpp>
 #include <host/plugin/staging.hpp>
 #include <host/reload/reloads.hpp>
+#include <host/swap/admission.hpp>
 #include <host/swap/swap_records.hpp>
 #include <host/swap/swaps.hpp>
 
@@ -103,6 +104,14 @@ protected:
   std::string cannot_bind;
   std::optional<std::string> stuck;
 };
+
+TEST_F(Reloading, TriesAPluginWhoseCodeStaysOnlySoOften) {
+  start({{"one", "one"}});
+  write({{"one", "one"}, {"new", "fail_with_thread"}});
+  for (std::size_t tries = 0; tries < kRetainedMax; ++tries)
+    ASSERT_THAT(reload(), HasSubstr("no peer answers"));
+  EXPECT_THAT(reload(), HasSubstr("has left the code of 16 generations in memory"));
+}
 
 TEST_F(Reloading, LeadsNoCallToAPluginThatDidNotServeBeforeTheFlip) {
   const auto bindings = [](char count) {
