@@ -68,6 +68,12 @@ public:
 
   [[nodiscard]] OrRefusal<void> last_health() const override;
 
+  void give_up() override {
+    const std::lock_guard lock{mutex_};
+    if (!end_at_) end_at_ = Clock::now() + around_.config.limits.drain_timeout;
+    ::eventfd_write(wake_.get(), 1);
+  }
+
 private:
   /// A call that the control thread waits for.
   struct Wish {
@@ -98,7 +104,8 @@ private:
   [[nodiscard]] Answer carry_out(const Call& call, Clock::time_point until);
   [[nodiscard]] Answer begin(Clock::time_point until);
   [[nodiscard]] Answer exchange(const Call& call, Clock::time_point until);
-  void wait();
+  void wait(std::optional<Clock::time_point> until);
+  void wind_up(Clock::time_point end_at);
   void pass_health_on();
   void note_health(const Answer& answer);
   void restart();
@@ -127,7 +134,7 @@ private:
         });
   }
 
-  const IsolationSurroundings& around_;
+  const IsolationSurroundings around_; ///< a copy: one that is given up outlives who has made it
   const StagedPlugin plugin_;
   InstanceServices* services_ = nullptr; ///< from init on
   std::string request_;
@@ -140,6 +147,7 @@ private:
   std::condition_variable changed_;
   Wish* wish_ = nullptr;
   bool leave_ = false;
+  std::optional<Clock::time_point> end_at_; ///< once it is given up
   IsolatedStanding standing_;
   Answer health_;                               ///< the last of this process
   std::optional<Clock::time_point> health_due_; ///< while it owes one
@@ -290,18 +298,22 @@ void StandIn::end_thread() {
 
 void StandIn::run() {
   while (!over_) {
+    std::optional<Clock::time_point> end_at;
     {
       const std::lock_guard lock{mutex_};
       if (leave_) break;
+      end_at = end_at_;
     }
     if (auto* wish = next_wish()) {
       fulfil(*wish);
+    } else if (end_at) {
+      wind_up(*end_at);
     } else if (restart_at_ && *restart_at_ <= Clock::now()) {
       restart();
     } else if (health_wanted_.exchange(false)) {
       pass_health_on();
     } else {
-      wait();
+      wait(restart_at_);
     }
   }
   if (process_.running()) process_.end();
@@ -378,8 +390,22 @@ Answer StandIn::exchange(const Call& call, Clock::time_point until) {
   return {SY_CLOSED, "its process ended in " + function + " by " + bury(answer.error())};
 }
 
-void StandIn::wait() {
-  const auto well = process_.wait(wake_.get(), restart_at_);
+/// One step of a generation that was given up.
+void StandIn::wind_up(Clock::time_point end_at) {
+  const auto now = Clock::now();
+  if (active_) {
+    const auto deadline = static_cast<std::uint64_t>(end_at.time_since_epoch().count());
+    static_cast<void>(carry_out({Function::Drain, deadline}, now + limit_));
+  } else if (process_.running() && now < end_at) {
+    wait(end_at);
+  } else {
+    static_cast<void>(carry_out({Function::AbortAll}, now + limit_));
+    stop(Clock::now() + limit_);
+  }
+}
+
+void StandIn::wait(std::optional<Clock::time_point> until) {
+  const auto well = process_.wait(wake_.get(), until);
   eventfd_t ignored = 0;
   ::eventfd_read(wake_.get(), &ignored);
   if (!well) bury();

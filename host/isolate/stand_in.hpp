@@ -20,8 +20,8 @@ struct IsolationSurroundings {
   std::string program = "/proc/self/exe";
 };
 
-/// Makes what stands in for isolated plugins. `around` outlives them. Its program hands argv[1] ==
-/// kIsolatedCommand over to run_isolated().
+/// Makes what stands in for isolated plugins. What `around` refers to outlives them. Its program
+/// hands argv[1] == kIsolatedCommand over to run_isolated().
 [[nodiscard]] Isolate make_isolate(IsolationSurroundings around);
 
 } // namespace switchyard::host

@@ -283,7 +283,7 @@ struct Instance::State {
     retained = true;
     if (services) {
       services->give_up();
-      if (code->isolated() == nullptr) sever_connections(); // a process of its own serves on
+      if (code->isolated() == nullptr) sever_connections(); // a process of its own drains
       interfaces->cut_off();
     }
     if (code) code->stay();

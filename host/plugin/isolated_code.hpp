@@ -61,6 +61,10 @@ public:
   /// What that has answered last; CallFailed also while an answer is overdue, or no process
   /// serves. Any thread.
   [[nodiscard]] virtual OrRefusal<void> last_health() const = 0;
+
+  /// Nobody will call it any more: its process is told to drain, is not started again, and ends
+  /// after limits.drain_timeout. Waits for nothing.
+  virtual void give_up() = 0;
 };
 
 /// Makes one; the process is started by its `init`. host/isolate is it.

@@ -61,7 +61,7 @@ std::optional<std::string> PluginCode::unload(const ControlCaller& call) {
 }
 
 void PluginCode::stay() {
-  if (isolated_) return;
+  if (isolated_) return isolated_->give_up();
   library_.retain();
   known_->stay();
 }

@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 import wire
-from process import START, Process
+from process import START, Process, settles
 from server import BINARY, SANITIZED, Server, command, configuration
 from swap import SWAPPED, Swap, setUpModule, tearDownModule, version  # noqa: F401
 
@@ -46,7 +46,7 @@ class StuckLoop(Swap):
 
     def start(self, loops, **options):
         self.loops = loops
-        self.server = Server(**self.settings("netrpc"), **options)
+        self.server = Server(**self.settings("netrpc") | options)
         self.addCleanup(self.server.scratch.cleanup)
         self.addCleanup(self.server.kill)  # it cannot end in order
 
@@ -105,6 +105,16 @@ class StuckLoop(Swap):
         session = next(session for session in sessions if session.connection in told)
         self.assertEqual(session.read().kind, wire.GO_AWAY)
         self.server.wait_for_line(r"plugin.netrpc: retained reason=.a loop does not return from it")
+
+    def test_an_isolated_generation_that_is_given_up_for_it_ends(self):
+        plugins = {"echo": {"library": "echo.so", "isolation": "process"}, "swapped": {"library": version(self.swapped)}}
+        self.start(loops=2, plugins=plugins, swap={"window": "1h", "health_interval": "1h"})
+        command("plugin", "swap", "echo", "--socket", self.server.socket)
+        self.block_first_loop()
+        command("plugin", "rollback", "echo", "--socket", self.server.socket)
+        given_up = lambda: self.plugin(self.server, "echo")["generations"][-1]
+        self.assertEqual(given_up()["state"], "retained")
+        self.assertTrue(settles(lambda: given_up()["process"] == {"pid": 0, "restarts": 0, "last_end": ""}), given_up())
 
     def test_a_trial_for_which_no_loop_is_left_is_not_held_against_the_new_version(self):
         self.start(loops=1)
