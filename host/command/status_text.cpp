@@ -328,9 +328,12 @@ std::string plan_text(const json::object& plan) {
     if (!value.is_object()) continue;
     users += (users.empty() ? "" : ", ") + field(value.get_object(), "plugin") + " through " +
              field(value.get_object(), "interface");
+    const auto policy = field(value.get_object(), "on_swap");
+    if (!policy.empty() && policy != "rebind") users += " (" + policy + ')';
   }
   add("used by            ", users);
   add("registered with it ", field(plan, "registrations"));
+  add("it registers with  ", field(plan, "registers_with"));
   add("open connections   ", field(plan, "connections"));
   if (const auto* value = plan.if_contains("unload"); value != nullptr && value->is_object()) {
     const auto& unload = value->get_object();

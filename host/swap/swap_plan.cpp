@@ -81,8 +81,11 @@ OrRefusal<json::object> plan_swap(
   }
   plan["dependents"] = std::move(users);
   plan["registrations"] = std::move(registrations);
-  plan["connections"] =
-      serving.state() == PluginState::Serving ? serving.services().connections.load() : 0;
+  const auto serves = serving.state() == PluginState::Serving;
+  const auto own = serves ? around.services.journal.registrations_of(&serving.services())
+                          : std::vector<std::string>{};
+  plan["registers_with"] = json::array(own.begin(), own.end());
+  plan["connections"] = serves ? serving.services().connections.load() : 0;
   const auto unloading = foresee_unloading(plugin, around.services.interfaces);
   plan["unload"] = {
       {"expected", unloading.doubts.empty()},

@@ -177,7 +177,9 @@ TEST(PlanText, NamesWhatTheSwapWouldMeet) {
         "to": {"version": "2.0.0", "library": "b.so", "protocols": ["a", "b"], "trials": ["b"]},
         "connections": 4, "unload": {"expected": false, "doubts": ["it has something thread_local"],
                                      "ends_first": ["4 connections", "1 thread"]},
-        "dependents": [{"plugin": "kv", "interface": "x/1"}, {"plugin": "ui", "interface": "x/1"}],
+        "dependents": [{"plugin": "kv", "interface": "x/1", "on_swap": "rebind"},
+                       {"plugin": "ui", "interface": "x/1", "on_swap": "restart"}],
+        "registers_with": ["y/1"],
         "registrations": ["x/1 \"KV.Get\" of plugin kv"], "stayed_in_memory": [],
         "not_now": "wait"})")),
       "rpc: a swap would go from\n"
@@ -185,8 +187,9 @@ TEST(PlanText, NamesWhatTheSwapWouldMeet) {
       "to\n"
       "  2.0.0  b.so\n"
       "trial connections  b\n"
-      "used by            kv through x/1, ui through x/1\n"
+      "used by            kv through x/1, ui through x/1 (restart)\n"
       "registered with it x/1 \"KV.Get\" of plugin kv\n"
+      "it registers with  y/1\n"
       "open connections   4\n"
       "old one unmapped   doubtful: it has something thread_local\n"
       "ends before that   4 connections, 1 thread\n"

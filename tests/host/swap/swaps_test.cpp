@@ -185,6 +185,12 @@ TEST_F(Swapping, ExchangesWhatARegistrantHasRegistered) {
   EXPECT_THAT(yard.services.metrics.text(), bindings(1));
 }
 
+TEST_F(Swapping, PlansWithWhatARegistrantHasRegistered) {
+  start({"clock", "alarm_well"});
+  EXPECT_EQ(answer(swaps->plan("alarm_well", "")), "");
+  EXPECT_EQ(json::serialize(last.at("registers_with")), R"(["test.clock/1"])");
+}
+
 TEST_F(Swapping, DoesWithUsersWhatTheirManifestsSay) {
   yard.config.swap.window = 1h;
   start({"clock", "alarm_restart", "alarm_drain_first"});
