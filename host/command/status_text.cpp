@@ -244,8 +244,11 @@ std::string plugin_text(const json::object& plugin) {
                 field(generation, "state");
     if (const auto share = field(generation, "share"); !share.empty())
       line += " of " + share + " %";
-    if (const auto open = field(generation, "connections"); !open.empty())
+    if (const auto left = field(generation, "ends_first"); !left.empty()) {
+      line += ", still has " + left;
+    } else if (const auto open = field(generation, "connections"); !open.empty()) {
       line += ", " + open + " connections";
+    }
     if (const auto process = process_text(generation); !process.empty())
       line += ", process " + process;
     if (const auto why = field(generation, "why"); !why.empty()) line += ": " + why;

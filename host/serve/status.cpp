@@ -1,5 +1,6 @@
 #include <host/serve/server.hpp>
 #include <host/serve/totals.hpp>
+#include <host/swap/unloading.hpp>
 
 #include <boost/json/array.hpp>
 #include <spdlog/spdlog.h>
@@ -64,6 +65,10 @@ json::object describe_generation(const Instance& generation) {
     const auto& services = generation.services();
     object["connections"] = services.connections.load(std::memory_order_relaxed);
     object["errors"] = services.errors.load(std::memory_order_relaxed);
+  }
+  if (generation.state() == PluginState::Draining) {
+    const auto left = ends_first(generation, generation.services().shared.interfaces);
+    object["ends_first"] = json::array(left.begin(), left.end());
   }
   return object;
 }

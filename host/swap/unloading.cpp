@@ -34,28 +34,28 @@ void count(std::vector<std::string>& list, std::uint64_t number, std::string_vie
   list.push_back(std::to_string(number) + ' ' + std::string{what} + (number == 1 ? "" : "s"));
 }
 
-std::vector<std::string> held(const Instance& serving, const Interfaces& interfaces) {
-  const auto& services = serving.services();
+} // namespace
+
+std::vector<std::string> ends_first(const Instance& generation, const Interfaces& interfaces) {
+  const auto& services = generation.services();
   std::vector<std::string> list;
   count(list, services.connections, "connection");
-  count(list, serving.calls(), "call");
+  count(list, generation.calls(), "call");
   count(list, services.dials, "dial");
   count(list, services.timers, "timer");
   count(list, services.posts, "post");
   count(list, services.threads.unjoined(), "thread");
-  for (const auto& provided : serving.manifest()->provides) {
-    for (const auto& consumer : interfaces.leased_by(provided.interface, serving.handle()))
+  for (const auto& provided : generation.manifest()->provides) {
+    for (const auto& consumer : interfaces.leased_by(provided.interface, generation.handle()))
       list.push_back("a lease of plugin " + consumer + " on " + provided.interface);
   }
   return list;
 }
 
-} // namespace
-
 Unloading foresee_unloading(const Generations& plugin, const Interfaces& interfaces) {
   const auto& serving = plugin.serving();
   if (serving.state() != PluginState::Serving) return {};
-  Unloading foreseen{{}, held(serving, interfaces)};
+  Unloading foreseen{{}, ends_first(serving, interfaces)};
   if (serving.isolated()) return foreseen; // its process ends
   if (has_thread_locals(serving.staged())) {
     foreseen.doubts.emplace_back(

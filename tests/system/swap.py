@@ -312,6 +312,15 @@ class Unloading(Swap):
                 ],
             )
 
+    def test_says_what_one_that_drains_still_has(self):
+        netrpc = {"library": "netrpc.so", "config": {"request_timeout": "10m"}}
+        with Server(swap={"window": "0s"}, limits={"drain_timeout": "10m"}, plugins={"netrpc": netrpc}) as server, wire.dial(server.address) as connection:
+            session = wire.Yamux(connection)
+            session.send(wire.data(session.open(), wire.request()[:10]))
+            session.echo(1)
+            self.swap(server, "netrpc", version("netrpc_next"))
+            self.assertIn("draining, still has 1 connection, 1 timer", command("plugin", "why", "netrpc", "--socket", server.socket))
+
     def test_waits_for_what_it_holds(self):
         with Server(plugins={"netrpc": {"library": "netrpc.so"}}) as server, wire.dial(server.address) as connection:
             wire.ping(connection, 1, bytes([wire.RPC]))
