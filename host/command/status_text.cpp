@@ -222,6 +222,8 @@ std::string plugin_text(const json::object& plugin) {
         "errors"}) {
     add(key, field(plugin, key));
   }
+  if (const auto other = field(plugin, "library_sha256"); !other.empty())
+    add("new file", "the library has sha256 " + other + " now: a swap to it brings that in");
   add("not well", field(plugin, "unwell"));
   add("last error", field(plugin, "last_error"));
   add("trials", trials_text(plugin));

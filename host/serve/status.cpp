@@ -1,3 +1,4 @@
+#include <host/plugin/staging.hpp>
 #include <host/serve/server.hpp>
 #include <host/serve/totals.hpp>
 #include <host/swap/unloading.hpp>
@@ -152,7 +153,14 @@ json::object Server::status() const {
 }
 
 std::optional<json::object> Server::plugin_status(std::string_view name) const {
-  if (const auto* plugin = plugins_->find(name)) return described(*plugin);
+  if (const auto* plugin = plugins_->find(name)) {
+    auto object = described(*plugin);
+    const auto& serving = plugin->serving();
+    const auto now =
+        serving.state() == PluginState::Serving ? sha256_of(serving.library()) : std::nullopt;
+    if (now && *now != serving.sha256()) object["library_sha256"] = *now;
+    return object;
+  }
   const auto& parting = plugins_->parting();
   const auto last = std::find_if(
       parting.rbegin(), parting.rend(), [name](const auto& each) { return each->name() == name; });

@@ -3,6 +3,7 @@
 
 import collections
 import contextlib
+import hashlib
 import itertools
 import json
 import os
@@ -336,7 +337,10 @@ class OverwrittenFile(Swap):
         shutil.copy(version("swapped_good"), file)
         file.chmod(0o755)
         with Server(plugins={"swapped": {"library": file}}) as server:
+            why = ("plugin", "why", "swapped", "--socket", server.socket)
+            self.assertNotIn("new file", command(*why))
             file.write_bytes(file.read_bytes()[:5000])  # the same inode, shorter: what maps it would get SIGBUS
+            self.assertRegex(command(*why), f"new file .* {hashlib.sha256(file.read_bytes()).hexdigest()} now")
             for _ in range(2):
                 with wire.dial(server.address) as connection:
                     wire.send(connection, bytes([SWAPPED]))
