@@ -461,9 +461,15 @@ void Server::look_at_certificate() {
 }
 
 std::string Server::metrics() const {
+  std::size_t retained = 0;
+  for (const auto* some : {&plugins_->plugins(), &plugins_->parting()}) {
+    for (const auto& plugin : *some)
+      retained += plugin->retained();
+  }
   const Trouble trouble{
       watch_.stuck().size(),
       count_unwell(*plugins_),
+      retained,
       log_.lost(),
       in_use_.tls->end(std::time(nullptr))};
   return host_metrics(config_, loops_, in_use_.listening, trouble) + services_.metrics.text();

@@ -303,6 +303,7 @@ class Unloading(Swap):
 
             self.swap(server, "swapped", good)
             self.assertTrue(settles(lambda: self.plugin(server, "swapped")["generations"][-1]["state"] == "retained"))
+            self.assertEqual(server.metrics()["switchyard_host_generations_retained"], 1)
             stayed = self.plugin(server, "swapped")["generations"][-1]["generation"]
             self.swap(server, "swapped", bad)
             self.assertEqual(
