@@ -48,7 +48,7 @@ function(switchyard_schema name)
   target_link_libraries(proto_${name} PUBLIC protobuf::libprotobuf-lite ${arg_USES})
 endfunction()
 
-foreach(protocol sniff yamux msgpack netrpc gojson bexpr consul http2 raftwire snapshot dns public private peerstream settings x509)
+foreach(protocol sniff yamux msgpack netrpc gojson bexpr consul http2 raftwire snapshot dns public private peerstream settings x509 cgroup)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${protocol}/CMakeLists.txt)
     add_subdirectory(${protocol})
   endif()

@@ -42,7 +42,7 @@ target_include_directories(plugin_grpc PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_options(plugin_grpc PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)
 target_link_libraries(plugin_grpc
   PUBLIC switchyard::plugin_grpc_services switchyard::proto_http2 grpcpp
-  PRIVATE switchyard::proto_settings ZLIB::ZLIB switchyard_warnings)
+  PRIVATE switchyard::proto_cgroup switchyard::proto_settings ZLIB::ZLIB switchyard_warnings)
 target_link_options(plugin_grpc INTERFACE -Wl,--as-needed)
 
 switchyard_add_plugin(grpc

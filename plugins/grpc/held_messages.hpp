@@ -35,7 +35,7 @@ private:
   std::atomic<bool> told_ = false;
 };
 
-/// A quarter of the memory that this process may have (the machine's, or memory.max of its cgroup),
+/// A quarter of the memory that this process may have (the machine's, or the limit of its cgroup),
 /// but 256 MiB at least.
 [[nodiscard]] std::uint64_t default_message_memory();
 

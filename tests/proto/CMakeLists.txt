@@ -1,4 +1,4 @@
-foreach(protocol sniff yamux msgpack netrpc bexpr consul http2 raftwire snapshot dns peerstream settings x509)
+foreach(protocol sniff yamux msgpack netrpc bexpr consul http2 raftwire snapshot dns peerstream settings x509 cgroup)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${protocol}/CMakeLists.txt)
     add_subdirectory(${protocol})
   endif()

@@ -95,12 +95,20 @@ class Listeners(unittest.TestCase):
             self.assertIn(address, command("serve", "--config", file, expected=1))
 
 
+def has_quota():
+    """Of processor time, as a container shows it."""
+    files = (pathlib.Path("/sys/fs/cgroup", name) for name in ("cpu.max", "cpu/cpu.cfs_quota_us"))
+    return any(file.exists() and file.read_text()[0].isdigit() for file in files)
+
+
 class Loops(unittest.TestCase):
     def test_one_for_each_processor_that_it_may_run_on(self):
         allowed = sorted(os.sched_getaffinity(0))
+        with Server(host={"loops": 0}) as server:
+            most = server.status()["loops"] if has_quota() else len(allowed)
         for processors in (allowed[:1], allowed[:2]):
             with Server(host={"loops": 0}, under=["taskset", "--cpu-list", ",".join(map(str, processors))]) as server:
-                self.assertEqual(server.status()["loops"], len(processors))
+                self.assertEqual(server.status()["loops"], min(len(processors), most))
 
     def test_they_leave_descriptors_to_clients(self):
         with Server(host={"loops": 64}, descriptors=(128, 128)) as server, wire.dial(server.address) as connection:

@@ -1,0 +1,1 @@
+switchyard_protocol(cgroup SOURCES limits.cpp)
