@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <sstream>
 #include <thread>
 #include <unistd.h>
 
@@ -46,6 +47,20 @@ std::optional<CodePlace> sample(pid_t thread) {
     std::this_thread::sleep_for(1ms);
   }
   return answer;
+}
+
+void allow_sampling() noexcept {
+  sigset_t urgent;
+  sigemptyset(&urgent);
+  sigaddset(&urgent, SIGURG);
+  ::pthread_sigmask(SIG_UNBLOCK, &urgent, nullptr);
+}
+
+std::string to_string(const CodePlace& place) {
+  std::ostringstream text;
+  text << "plugin " << place.plugin.data() << " generation " << place.generation << " at offset 0x"
+       << std::hex << place.offset;
+  return text.str();
 }
 
 } // namespace switchyard::host

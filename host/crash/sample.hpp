@@ -5,6 +5,7 @@
 #include <sys/types.h>
 
 #include <optional>
+#include <string>
 
 namespace switchyard::host {
 
@@ -12,5 +13,11 @@ namespace switchyard::host {
 /// with SIGURG: what signal(7) does not restart, a sleep or a poll, ends with EINTR. Nothing when
 /// it is in no plugin, or takes no signal for half a second. One thread at a time.
 [[nodiscard]] std::optional<CodePlace> sample(pid_t thread);
+
+/// Lets this thread be sampled, which has begun with signals blocked.
+void allow_sampling() noexcept;
+
+/// "plugin echo generation 2 at offset 0x11a4"
+[[nodiscard]] std::string to_string(const CodePlace& place);
 
 } // namespace switchyard::host

@@ -1,3 +1,4 @@
+#include <host/crash/sample.hpp>
 #include <host/crash/signal_stack.hpp>
 #include <host/plugin/control_thread.hpp>
 #include <host/services/join_until.hpp>
@@ -6,10 +7,12 @@
 #include <boost/assert.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <pthread.h>
 #include <system_error>
+#include <unistd.h>
 #include <utility>
 
 namespace switchyard::host {
@@ -30,6 +33,7 @@ struct ControlThread::Desk {
   std::condition_variable changed;
   std::function<void()> work; ///< empty: done
   bool leave = false;
+  std::atomic<pid_t> thread = 0; ///< once it runs
 
   void serve() {
     std::unique_lock lock{mutex};
@@ -45,7 +49,7 @@ struct ControlThread::Desk {
   }
 };
 
-ControlThread::ControlThread() = default;
+ControlThread::ControlThread(Hung hung) : hung_{std::move(hung)} {}
 
 ControlThread::~ControlThread() {
   settle();
@@ -59,6 +63,8 @@ std::thread ControlThread::start(std::shared_ptr<Desk> desk) {
     return std::thread{[desk = std::move(desk)] {
       pthread_setname_np(pthread_self(), "control");
       const SignalStack for_crashes;
+      allow_sampling();
+      desk->thread = ::gettid();
       desk->serve();
     }};
   } catch (const std::system_error&) {
@@ -110,6 +116,7 @@ bool ControlThread::settle() {
     desk_->leave = true;
     desk_->changed.notify_all();
   }
+  if (hung_ && desk_->thread != 0) hung_(desk_->thread);
   thread_.detach();
   desk_.reset();
   ++given_up_;

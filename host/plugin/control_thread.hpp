@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -12,7 +14,10 @@ namespace switchyard::host {
 /// with its thread, and the next call gets a new one: a hung plugin stops itself only.
 class ControlThread {
 public:
-  ControlThread();
+  /// Is told of a thread that is about to be given up in a call; it may sample() it.
+  using Hung = std::function<void(pid_t thread)>;
+
+  explicit ControlThread(Hung hung = {});
 
   /// Waits for the thread, but not for ever, unless it was given up.
   ~ControlThread();
@@ -45,6 +50,7 @@ private:
   bool end(std::chrono::milliseconds limit);
   bool done_by(std::chrono::steady_clock::time_point time);
 
+  const Hung hung_;
   std::shared_ptr<Desk> desk_; ///< null: no thread
   std::thread thread_;
   std::chrono::steady_clock::time_point due_; ///< of what was begun last

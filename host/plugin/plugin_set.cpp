@@ -1,3 +1,4 @@
+#include <host/crash/sample.hpp>
 #include <host/plugin/control_thread.hpp>
 #include <host/plugin/order.hpp>
 #include <host/plugin/plugin_set.hpp>
@@ -36,7 +37,11 @@ struct PluginSet::State {
   const Isolate isolate;
 
   std::optional<StagingDirectory> staging;
-  ControlThread control;
+  ControlThread control{[this](pid_t thread) {
+    if (const auto place = sample(thread))
+      services.log.write(
+          place->plugin.data(), SY_LOG_ERROR, "a call hangs in " + to_string(*place));
+  }};
   std::vector<std::unique_ptr<Generations>> plugins;
   std::vector<std::unique_ptr<Generations>> joining; ///< of a configuration to come
   std::vector<std::unique_ptr<Generations>> parting; ///< of one that was

@@ -21,13 +21,7 @@ std::string to_string(const StuckLoop& stuck) {
   auto text = fmt::format("loop {} did nothing for {}", stuck.loop, duration_text(stuck.time));
   if (!stuck.plugin.empty())
     text += ": a call of plugin " + stuck.plugin + " does not return (" + stuck.function + ')';
-  if (const auto& place = stuck.place) {
-    text += fmt::format(
-        ", and is in plugin {} generation {} at offset {:#x}",
-        place->plugin.data(),
-        place->generation,
-        place->offset);
-  }
+  if (stuck.place) text += ", and is in " + to_string(*stuck.place);
   return stuck.suspect().empty() ? text + ", and is in no call of a plugin" : text;
 }
 

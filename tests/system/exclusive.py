@@ -5,6 +5,7 @@ import concurrent.futures
 import json
 import pathlib
 import shutil
+import subprocess
 import tempfile
 import unittest
 
@@ -247,6 +248,8 @@ class Exclusive(unittest.TestCase):
             self.swap(server, "hang_in_quiesce")
             said = self.swap(server, "good", expected=1)
             self.assertRegex(said, r"quiesce\(\) did not return within 4 s.*restart the server")
+            offset = server.wait_for_line(r"a call hangs in plugin exclusive generation 2 at offset (0x\w+)")[1]
+            self.assertRegex(subprocess.check_output(["addr2line", "-fe", self.directory / "exclusive_hang_in_quiesce.so", offset]), b"^quiesce")
             self.assertIn("may still be at work: restart the server", self.swap(server, "good", expected=1))
 
     def test_hands_nothing_to_another_plugin(self):
