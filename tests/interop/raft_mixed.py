@@ -197,6 +197,14 @@ class Dialogue(unittest.TestCase):
             self.assertEqual((requests, answers), (33, 33))
             until(lambda: node.sum() == (8, "2c62d13e3847a944"), "the snapshot")  # answered once it is on the disk
 
+    def test_more_requests_than_it_takes_in_a_turn_are_all_answered(self):
+        with contextlib.ExitStack() as held:
+            node, empty = self.recorded_server(held), b"\x00\x80"
+            refusal = self.say(node, empty)
+            self.assertIn(b"protocol version", refusal)
+            for count in (256, 1000):
+                self.assertEqual(self.say(node, empty * count), refusal * count)
+
     def recorded_server(self, held):
         """n1 of three voters, which never begins anything by itself."""
         directory = held.enter_context(tempfile.TemporaryDirectory(prefix="sy-raft-"))

@@ -9,7 +9,9 @@ constexpr std::size_t kKeptBytes = 512 * 1024;
 // Requests that wait for their answer; Go sends 128 ahead at most.
 constexpr std::size_t kUnansweredMax = 256;
 
-constexpr int kReadsAtOnce = 4; // then the loop serves others
+// Then the loop serves others. A request may have two bytes, and its answer takes a write.
+constexpr int kReadsAtOnce = 4;
+constexpr std::size_t kRequestsAtOnce = 256;
 
 } // namespace
 
@@ -40,7 +42,7 @@ void Inbound::end(sy_close_reason reason) {
 
 /// So much may wait for the disk at once, and nothing behind a snapshot.
 bool Inbound::takes_requests() const noexcept {
-  if (!asked_.empty() && asked_.back().snapshot) return false;
+  if (in_a_row_ == kRequestsAtOnce || (!asked_.empty() && asked_.back().snapshot)) return false;
   return asked_.size() < kUnansweredMax && asked_bytes_ < config_.limits.object.bytes_max;
 }
 
@@ -132,8 +134,17 @@ void Inbound::take_requests() {
       body_.emplace(Body{slot, static_cast<std::uint64_t>(snapshot->size)});
     }
     requests.push_back({self_, slot, std::move(*request)});
+    if (++in_a_row_ == kRequestsAtOnce) go_on_later();
   }
   if (!requests.empty()) node_.receive(std::move(requests));
+}
+
+void Inbound::go_on_later() {
+  static_cast<void>(loops_.post(loop_, [alive = self_] {
+    alive->in_a_row_ = 0;
+    alive->proceed();
+    alive->read();
+  }));
 }
 
 /// True once the bytes are behind us.

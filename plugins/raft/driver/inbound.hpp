@@ -56,6 +56,7 @@ private:
   void wait_readable();
   void read();
   void take_requests();
+  void go_on_later();
   [[nodiscard]] bool take_body();
   void write();
   void watch();
@@ -71,6 +72,7 @@ private:
   Bytes input_;
   std::size_t taken_ = 0; ///< of input_
   std::optional<raftwire::RequestExtent> extent_;
+  std::size_t in_a_row_ = 0; ///< requests since it has last made way for others
   bool proceeding_ = false;
   bool waiting_ = false;
   bool peer_ended_ = false;
