@@ -71,11 +71,11 @@ void Outbound::fail(sy_close_reason reason, std::string_view why) {
   ++generation_;
   if (connection_) connection_.close(reason);
   writing_ = waiting_ = false;
-  output_.clear();
+  output_ = Bytes{}; // it may have held the largest entry, and this object stays
   input_.clear();
   extent_.reset();
   snapshot_.reset();
-  snapshot_part_.clear();
+  snapshot_part_ = Bytes{};
   snapshot_reading_ = false;
   const auto lost = std::exchange(requests_, {});
   unsent_ = 0;
