@@ -21,6 +21,10 @@ constexpr std::uint32_t state_of(std::uint32_t stream) {
   return stream >> 1 << 2;
 }
 
+constexpr bool is_closed(std::uint32_t state) {
+  return (state & kBothEnded) == kBothEnded;
+}
+
 constexpr std::uint32_t ended(Side side) {
   return side == Side::Client ? kClientEnded : kServerEnded;
 }
@@ -47,7 +51,7 @@ bool Streams::end(std::uint32_t stream, Side side) {
   const auto place = find(stream);
   if (place == entries_.end() || (place->state & ended(side)) != 0) return false;
   place->state |= ended(side);
-  if ((place->state & kBothEnded) == kBothEnded) erase(place);
+  if (is_closed(place->state)) erase(place);
   return true;
 }
 
@@ -107,19 +111,23 @@ void Streams::change_window(std::uint32_t stream, std::int64_t bytes) noexcept {
 std::size_t Streams::look_at_windows(std::uint32_t initial) noexcept {
   std::size_t stalled = 0;
   for (auto& entry : entries_)
-    if (entry.window.look(initial)) ++stalled;
+    if (!is_closed(entry.state) && entry.window.look(initial)) ++stalled;
   return stalled;
 }
 
 Streams::Entries::iterator Streams::find(std::uint32_t stream) noexcept {
   const auto place = std::ranges::lower_bound(entries_, state_of(stream), {}, &Entry::state);
-  const auto open = place != entries_.end() && (place->state & ~kBothEnded) == state_of(stream);
-  return open ? place : entries_.end();
+  const auto known = place != entries_.end() && (place->state & ~kBothEnded) == state_of(stream);
+  return known && !is_closed(place->state) ? place : entries_.end();
 }
 
+// Many at a time: the oldest ends first, and each would move all the others.
 void Streams::erase(Entries::iterator place) {
   unanswered_ -= place->unanswered;
-  entries_.erase(place);
+  place->state |= kBothEnded;
+  if (++closed_ <= entries_.size() / 2) return;
+  std::erase_if(entries_, [](const Entry& entry) { return is_closed(entry.state); });
+  closed_ = 0;
   if (entries_.size() < entries_.capacity() / 4 && entries_.capacity() > kStreamsKept) {
     entries_.shrink_to_fit();
   }

@@ -57,7 +57,7 @@ public:
   /// What has come on all of them, and no answer() has cleared.
   [[nodiscard]] std::size_t unanswered() const noexcept { return unanswered_; }
 
-  [[nodiscard]] std::size_t count() const noexcept { return entries_.size(); }
+  [[nodiscard]] std::size_t count() const noexcept { return entries_.size() - closed_; }
 
 private:
   struct Entry {
@@ -76,7 +76,8 @@ private:
   [[nodiscard]] Entries::iterator find(std::uint32_t stream) noexcept;
   void erase(Entries::iterator);
 
-  Entries entries_; ///< ascending
+  Entries entries_;        ///< ascending
+  std::size_t closed_ = 0; ///< of them, which both sides have ended; half at most
   std::size_t unanswered_ = 0;
 };
 

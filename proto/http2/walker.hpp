@@ -34,7 +34,7 @@ inline constexpr std::size_t kHeldMax = kPreface.size() - 1;
 /// server that is no match for a hostile one. Follows frame boundaries, streams and the server's
 /// settings; counts what costs the server more than the client. Does not decode HPACK and looks at
 /// no payload but that of SETTINGS, WINDOW_UPDATE and GOAWAY and the lengths of a client's
-/// messages. Allocates nothing but 32 bytes a stream that is open.
+/// messages. Allocates nothing but its Streams.
 ///
 /// The verdict and the bytes passed on depend on the bytes and on the order of calls, not on how
 /// the bytes are split. Not thread-safe, never blocks, never reads a clock; a time is nanoseconds

@@ -35,6 +35,22 @@ TEST(Http2Streams, AreGoneAfterAReset) {
   EXPECT_FALSE(streams.sends(3, Side::Client));
 }
 
+TEST(Http2Streams, KnowNothingOfOneThatHasEndedAmongOthers) {
+  Streams streams;
+  for (std::uint32_t id = 1; id < 20; id += 2)
+    streams.open(id);
+  static_cast<void>(streams.look_at_windows(0));
+  for (std::uint32_t id = 1, left = 9; id < 20; id += 2, --left) {
+    streams.reset(id);
+    streams.reset(id);
+    streams.receive(id, 1, 100);
+    EXPECT_FALSE(streams.sends(id, Side::Server));
+    EXPECT_EQ(streams.count(), left);
+    EXPECT_EQ(streams.unanswered(), 0u);
+    EXPECT_EQ(streams.look_at_windows(0), left);
+  }
+}
+
 TEST(Http2Streams, CountWhatIsUnanswered) {
   Streams streams;
   streams.open(1);
