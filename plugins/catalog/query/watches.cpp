@@ -1,5 +1,6 @@
 #include <plugins/catalog/query/watches.hpp>
 
+#include <unordered_set>
 #include <utility>
 
 namespace switchyard::catalog {
@@ -23,10 +24,11 @@ void Watches::changed(std::uint64_t index, std::span<const std::string> touched)
     index_ = index;
     if (entries_.empty()) return;
     Ids ids;
+    std::unordered_set<const Ids*> collected; // thousands may watch what a command touches as often
     const auto collect = [&](const auto& map, const std::string& key) {
-      if (const auto found = map.find(key); found != map.end()) {
+      const auto found = map.find(key);
+      if (found != map.end() && collected.insert(&found->second).second)
         ids.insert(found->second.begin(), found->second.end());
-      }
     };
     for (const auto& key : touched) {
       collect(keys_, key);
