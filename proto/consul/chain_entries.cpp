@@ -319,7 +319,9 @@ std::string refuse(const ServiceSplitter& entry) {
   std::set<std::tuple<std::string_view, std::string_view, std::string_view>> seen;
   for (const auto& split : *entry.splits) {
     const auto& service = split.service.empty() ? entry.name : split.service;
-    if (!seen.emplace(service, split.service_subset, split.name_space).second) {
+    // Its own name may be long, and is not compared for each split that leaves it out.
+    const auto other = split.service == entry.name ? std::string_view{} : split.service;
+    if (!seen.emplace(other, split.service_subset, split.name_space).second) {
       return "split destination occurs more than once: service=" + bexpr::quote(service) +
              ", subset=" + bexpr::quote(split.service_subset) +
              ", namespace=" + bexpr::quote(split.name_space);

@@ -3,6 +3,7 @@
 #include <plugins/catalog/endpoints/replies.hpp>
 #include <plugins/catalog/state/config_entries.hpp>
 #include <plugins/catalog/state/discovery_chains.hpp>
+#include <plugins/catalog/state/fold.hpp>
 #include <plugins/catalog/state/indexes.hpp>
 #include <proto/consul/chain_entries.hpp>
 #include <proto/consul/config_defaults.hpp>
@@ -236,7 +237,7 @@ public:
 
   /// Null without one.
   const consul::ServiceDefaults* of_service(std::string_view name) {
-    const auto [at, first] = services_.try_emplace(std::string{name});
+    const auto [at, first] = services_.try_emplace(fold(name));
     if (first) {
       if (const auto entry = find(kServiceDefaults, name)) {
         at->second = taken(consul::decode<consul::ServiceDefaults>(entry->entry.bytes));

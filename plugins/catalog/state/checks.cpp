@@ -132,7 +132,7 @@ void upsert(
     const sessions::Delayed& delayed,
     bool* node_touched) {
   if (check.status.empty()) check.status = kCritical;
-  if (!nodes::get(transaction, check.node)) throw Refusal{"Missing node registration"};
+  if (!nodes::exists(transaction, check.node)) throw Refusal{"Missing node registration"};
   const auto service = complete(transaction, check);
   if (check.check_id.empty()) throw Refusal{"failed inserting check: object missing primary index"};
   const auto before = get(transaction, check.node, check.check_id);

@@ -34,6 +34,11 @@ std::optional<consul::Node> get(const Reader& reader, std::string_view node) {
   return find<consul::Node>(reader, key_of(node));
 }
 
+bool exists(const Reader& reader, std::string_view node) {
+  std::string record;
+  return reader.get(key_of(node), record);
+}
+
 std::optional<consul::Node> get_by_id(const Reader& reader, std::string_view id) {
   std::string name;
   if (!reader.get(id_key(id), name)) return std::nullopt;

@@ -16,6 +16,8 @@ namespace switchyard::catalog::nodes {
 
 [[nodiscard]] std::optional<consul::Node> get(const Reader& reader, std::string_view node);
 
+[[nodiscard]] bool exists(const Reader& reader, std::string_view node);
+
 [[nodiscard]] std::optional<consul::Node> get_by_id(const Reader& reader, std::string_view id);
 
 /// By its name, or by the beginning of an id that only one node has.
