@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """What is made of agents where nobody gossips (`serf_health = "assumed"`): who calls lives, and a machine keeps its name."""
 
+import concurrent.futures
+import contextlib
 import pathlib
 import sys
 import tempfile
@@ -60,6 +62,24 @@ class Agents(unittest.TestCase):
         error, _ = self.speaker.call("Catalog.Register", pack(HERE | {"ID": SECOND, "Node": "n1", "Address": "10.0.0.1", "Check": check}))
         self.assertIn("Missing service registration", error)
         self.assertIn("web1", self.ask("Catalog.NodeServices", OPTIONS | {"Node": "n1"})["NodeServices"]["Services"])
+
+    def test_and_only_once_by_two_registrations(self):
+        """Both see the old machine, and one takes longer to get rid of it: if the kernel gives them two loops."""
+
+        def checks(count):
+            return [{"CheckID": f"c{number}"} for number in range(count)]
+
+        def call(body):
+            with contextlib.closing(Speaker(self.server.address)) as speaker:
+                return speaker.call("Catalog.Register", body)[0]
+
+        node = HERE | {"ID": SECOND, "Node": "n1", "Address": "10.0.0.1"}
+        both = [pack(node | {"Service": {"Service": "slow"}, "Checks": checks(1) * 4000}), pack(node | {"Service": {"Service": "quick"}})]
+        for _ in range(8):
+            self.register(FIRST, Checks=checks(300))
+            with concurrent.futures.ThreadPoolExecutor(2) as two:
+                self.assertEqual(list(two.map(call, both)), ["", ""])
+            self.assertEqual(set(self.ask("Catalog.NodeServices", OPTIONS | {"Node": "n1"})["NodeServices"]["Services"]), {"slow", "quick"})
 
     def test_no_coordinate_waits_with_a_name_of_any_length(self):
         where = {"Adjustment": 0.0, "Error": 1.5, "Height": 1e-5, "Vec": [0.0] * 8}

@@ -5,6 +5,7 @@
 #include <plugins/catalog/endpoints/nearness.hpp>
 #include <plugins/catalog/endpoints/registration.hpp>
 #include <plugins/catalog/endpoints/replies.hpp>
+#include <plugins/catalog/state/bounded.hpp>
 #include <plugins/catalog/state/checks.hpp>
 #include <plugins/catalog/state/fold.hpp>
 #include <plugins/catalog/state/indexes.hpp>
@@ -13,6 +14,7 @@
 #include <plugins/catalog/state/services.hpp>
 #include <proto/consul/catalog.hpp>
 #include <proto/consul/query.hpp>
+#include <proto/consul/txn.hpp>
 #include <proto/msgpack/writer.hpp>
 
 #include <algorithm>
@@ -56,6 +58,14 @@ bool replaces_node(const Reader& state, const consul::RegisterRequest& request) 
          before->address == request.address;
 }
 
+/// Only as it is now: another registration of the new machine may have replaced it first.
+consul::TxnRequest removal_of(consul::Node node, const std::string& datacenter) {
+  consul::TxnRequest request;
+  request.datacenter = datacenter;
+  request.ops.emplace().emplace_back().node = consul::TxnNodeOp{"delete-cas", std::move(node)};
+  return request;
+}
+
 void register_node(
     Server& server, const CallPointer& call, consul::RegisterRequest& request, Router::Here here) {
   prepare(request);
@@ -65,19 +75,18 @@ void register_node(
     const auto state = machine->snapshot();
     if (replaces_node(*state, request)) {
       machine->rehearse([&](Changes& dropped, std::uint64_t index, const auto& delayed) {
-        deregister_node(dropped, index, request.node, delayed);
+        Bounded bounded{dropped}; // as the transaction is, or that would be tried for ever
+        deregister_node(bounded, index, request.node, delayed);
         register_all(dropped, index, request, delayed); // what is refused takes nothing away
       });
       server.host().log(
           SY_LOG_WARN,
           "a node has come back with another id, and what was registered there goes node=" +
               request.node + " id=" + request.id);
-      consul::DeregisterRequest gone;
-      gone.datacenter = request.datacenter;
-      gone.node = request.node;
       return server.propose(
           call,
-          command(CommandType::Deregister, gone),
+          command(
+              CommandType::Txn, removal_of(*nodes::get(*state, request.node), request.datacenter)),
           terms_of_write(server, request.datacenter),
           here,
           [call, here](Call&, std::string_view) { here(call); });
