@@ -74,6 +74,7 @@ RaftOutcome not_begun(sy_status status) {
 /// Why a command has come to nothing, or to nobody knows what.
 std::string_view sentence(sy_status status) {
   switch (status) {
+  case SY_CANCELLED: // raft was swapped or stopped, perhaps with the command in its log
   case SY_RAFT_UNKNOWN: return kLeadershipLost;
   case SY_TIMED_OUT: return "timed out before the command was applied";
   case SY_LIMIT: return "too many commands are under way, or this one is too large";

@@ -65,7 +65,7 @@ class Catalog(Clustered):
         self.assertLessEqual(seen["errors"], CALLERS * SWAPS)
         self.assertGreater(seen["ops"], CALLERS * SWAPS, seen)
         for error in seen.get("error_samples", ()):
-            self.assertRegex(error, "leadership lost|the replicated log is not available")
+            self.assertRegex(error, "leadership lost")
 
     def test_a_version_leaves_although_nothing_is_committed(self):
         with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
