@@ -39,17 +39,6 @@ consul::DeregisterRequest node_at(const std::string& peer, const std::string& na
   return request;
 }
 
-/// Whether `node` has a service that is not among those of `gone`.
-bool has_others(
-    const consul::NodeServices& node, const std::vector<consul::DeregisterRequest>& gone) {
-  std::set<std::string> ids; // there may be tens of thousands
-  for (const auto& request : gone)
-    ids.insert(fold(request.service_id));
-  return node.services && std::ranges::any_of(*node.services, [&](const auto& each) {
-           return !ids.contains(fold(each.second.id));
-         });
-}
-
 /// Instances of which nothing is known but where they are.
 std::vector<consul::CheckServiceNode> bare_instances(const Records::Places& places) {
   std::vector<consul::CheckServiceNode> instances;
@@ -79,16 +68,15 @@ Task<Outcome> Importer::deregister(std::vector<consul::DeregisterRequest> gone) 
     by_node[request.node].push_back(std::move(request));
   gone.clear();
   for (auto& [name, requests] : by_node) {
+    co_await server_.pause({}); // there may be thousands, and other streams have this thread too
     if (unwanted_()) co_return Outcome{SY_CANCELLED, "the stream has ended"};
-    auto request = request_at<consul::NodeSpecificRequest>(peer_);
-    request.node = name;
-    const auto [read, reply] =
-        co_await server_.call<consul::IndexedNodeServices>("Catalog.NodeServices", request);
-    if (!read) co_return read;
-    if (reply.node_services && !has_others(*reply.node_services, requests)) {
-      gone.push_back(node_at(peer_, name));
-    } else {
+    std::set<std::string> ids;
+    for (const auto& request : requests)
+      ids.insert(fold(request.service_id));
+    if (server_.records().has_other_services(peer_, name, ids)) {
       std::ranges::move(requests, std::back_inserter(gone));
+    } else {
+      gone.push_back(node_at(peer_, name));
     }
   }
   co_return co_await server_.propose(CommandType::Deregister, gone, unwanted_);

@@ -42,7 +42,7 @@ template <class Visit>
 void scan(
     const CatalogReader& reader, const std::string& table, std::string_view prefix, Visit visit) {
   const auto each = [&](std::string_view key, std::span<const std::byte> record, std::uint64_t) {
-    visit(key, record);
+    return visit(key, record);
   };
   if (!reader.scan(table, prefix, each))
     throw Failure{SY_UNSUPPORTED, "the catalog has no table " + table};
@@ -185,6 +185,20 @@ Records::Places Records::imported_places(std::string_view peer, std::string_view
       if (ids.size() > 1) places.repeated += (ids.size() - 1) * size_of_node(reader, peer, node);
   });
   return places;
+}
+
+bool Records::has_other_services(
+    std::string_view peer, std::string_view node, const std::set<std::string>& ids) const {
+  bool found = false;
+  read([&](const CatalogReader& reader) {
+    const auto prefix = below(node);
+    const auto look = [&](std::string_view key, std::span<const std::byte>) {
+      found = !ids.contains(std::string{key.substr(prefix.size())});
+      return !found;
+    };
+    scan(reader, of_peer(peer, "services"), prefix, look);
+  });
+  return found;
 }
 
 std::string fold(std::string_view text) {

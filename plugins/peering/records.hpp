@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -62,6 +63,10 @@ public:
   };
 
   [[nodiscard]] Places imported_places(std::string_view peer, std::string_view service) const;
+
+  /// Whether an imported node has a service whose id is not among `ids`, which are in lower case.
+  [[nodiscard]] bool has_other_services(
+      std::string_view peer, std::string_view node, const std::set<std::string>& ids) const;
 
 private:
   template <class Look>

@@ -69,6 +69,25 @@ class Load(Peered):
         grown = [(server.memory("Anonymous") - kib) / 1024 for server, kib in zip(servers, before)]
         print("anonymous memory grew by {:.1f} MiB where they are, by {:.1f} MiB where they came".format(*grown), flush=True)
 
+    def test_many_services_of_one_node(self):
+        here, there = self.clusters(roads=True)
+        self.establish(here, there)
+        count = INSTANCES // 5
+        with contextlib.closing(Speaker(place(here.members[0].at))) as speaker:
+            for number in range(count):
+                speaker.ask("Catalog.Register", CHANGE | {"Node": "n", "Address": "10.0.0.1", "Service": {"Service": f"s{number}"}})
+
+        def services():
+            node = there.call("Catalog.NodeServices", {"Datacenter": "dc1", "Node": "n", "PeerName": "here"})[1]["NodeServices"]
+            return node and list(node["Services"])
+
+        here.export("there", "*")
+        self.passed(f"{count} services come", *here.roads, lambda: len(services() or ()) == count)
+        here.export("there", "s7")
+        self.passed("all but one go", *here.roads, lambda: services() == ["s7"])
+        here.export("there", "none")
+        until(lambda: services() is None, "the node goes with the last", STEP)
+
     def test_a_slow_reader_is_in_nobodys_way(self):
         install_packages()
         here, there = Cluster(self, 1), Cluster(self, 1)

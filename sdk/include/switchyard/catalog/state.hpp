@@ -37,8 +37,8 @@ public:
     });
   }
 
-  /// The same for every record whose key begins with `prefix`, in the order of their bytes. False:
-  /// this catalog has no such table.
+  /// The same for every record whose key begins with `prefix`, in the order of their bytes; a
+  /// `visit` that returns a bool ends it with false. False: this catalog has no such table.
   template <class Visit>
   bool scan(std::string_view table, std::string_view prefix, Visit visit) const {
     return seen(visit, [&](sy_catalog_visit each, void* context) {
@@ -60,8 +60,16 @@ private:
         [](void* context, sy_bytes key, sy_bytes record, std::uint64_t index) noexcept {
           auto& self = *static_cast<Seen*>(context);
           const std::string_view name{static_cast<const char*>(key.data), key.size};
-          self.status = at_boundary(&self.error, [&] { self.visit(name, view(record), index); });
-          return self.status == SY_OK ? 0U : 1U;
+          const auto show = [&] { return self.visit(name, view(record), index); };
+          bool more = true;
+          self.status = at_boundary(&self.error, [&] {
+            if constexpr (std::is_same_v<decltype(show()), bool>) {
+              more = show();
+            } else {
+              show();
+            }
+          });
+          return more && self.status == SY_OK ? 0U : 1U;
         };
     const sy_status status = scan(each, &seen);
     throw_unless_ok(seen.status, seen.error);
