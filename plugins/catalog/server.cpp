@@ -152,6 +152,7 @@ void Server::open() {
       [this](const sy_raft_leadership& leadership) { led(leadership); });
   lock_delays_.take_from(config_.data_dir, LockDelays::Clock::now());
   leadership_.set_open(true);
+  current_in_ = 0;
   {
     const std::lock_guard lock{mutex_};
     machine_ = machine;
@@ -274,7 +275,13 @@ void Server::begin_to_lead() {
       });
       return;
     }
-    logged_at_boundary(host_, [this] { configure_autopilot(); }); // before any operator's
+    current_in_ = term;
+    logged_at_boundary(host_, [this] { // before any operator's or agent's
+      const auto seen = peers_.health();
+      for (const auto& peer : *seen.servers)
+        if (!peer.version.empty()) register_peer(peer); // it has answered
+      configure_autopilot();
+    });
     leadership_.caught_up(term);
     workers_.post([this] {
       router_.resume();
@@ -331,6 +338,7 @@ void Server::record_datacenter(const Snapshot& state) {
 void Server::register_peer(const consul::ServerHealth& peer) {
   const auto machine = this->machine();
   if (!config_.assume_serf_health || !machine) return;
+  if (current_in_ != leadership_.leader().term) return; // the log may have a node of this id
   const auto name = name_of(peer.id);
   const auto known = services::get(*machine->snapshot(), name, kConsulService);
   auto meta = known ? known->meta : std::nullopt;

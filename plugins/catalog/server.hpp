@@ -153,6 +153,7 @@ private:
   std::uint64_t term_ = 0; ///< in which it began to
   std::atomic<bool> closing_ = false;
   std::atomic<bool> looks_after_sessions_ = false;
+  std::atomic<std::uint64_t> current_in_ = 0; ///< the term whose leader has applied all before it
 };
 
 } // namespace switchyard::catalog

@@ -67,6 +67,20 @@ class Catalog(Clustered):
         for error in seen.get("error_samples", ()):
             self.assertRegex(error, "leadership lost")
 
+    def test_a_leader_that_was_killed_leaves_its_node_as_the_log_has_it(self):
+        (member,) = self.cluster(1, catalog={"serf_health": "assumed"})
+        until(member.serves, "a leader")
+        own = {"Datacenter": "dc1", "Node": member.name}
+        node = lambda: self.ask(member, "Catalog.NodeServices", own).get("NodeServices")
+        until(node, "it has registered itself")
+        self.works(member.client("KVS.Apply", seconds=1))  # to be applied again
+        meta = {"consul-network-segment": b"", "rack": b"7"}
+        self.ask(member, "Catalog.Register", own | {"Address": "10.0.0.1", "NodeMeta": meta})
+        member.kill()
+        member.start()
+        until(member.serves, "a leader again")
+        self.assertEqual((node()["Node"]["Address"], node()["Node"]["Meta"]), (b"10.0.0.1", meta))
+
     def test_a_version_leaves_although_nothing_is_committed(self):
         with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
             (member,) = self.cluster(1)
