@@ -15,6 +15,7 @@
 #include <proto/consul/session.hpp>
 #include <proto/consul/state_record.hpp>
 #include <proto/consul/time.hpp>
+#include <proto/consul/txn.hpp>
 
 #include <algorithm>
 #include <charconv>
@@ -411,12 +412,12 @@ void Server::found_alive(const std::string& node) {
   if (!config_.assume_serf_health || !machine) return;
   const auto known = checks::get(*machine->snapshot(), node, checks::kSerfHealth);
   if (!known || !is_lost(*known)) return;
-  consul::RegisterRequest request;
+  auto check = alive(node);
+  check.modify_index = known->modify_index; // it may be about to go, with its node
+  consul::TxnRequest request;
   request.datacenter = config_.datacenter;
-  request.node = node;
-  request.skip_node_update = true;
-  request.checks.emplace().push_back(alive(node));
-  propose(command(CommandType::Register, request));
+  request.ops.emplace().emplace_back().check = consul::TxnCheckOp{"cas", std::move(check)};
+  propose(command(CommandType::Txn, request));
 }
 
 std::string Server::name_of(const std::string& id) const {
