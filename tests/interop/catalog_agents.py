@@ -98,6 +98,17 @@ class Agents(unittest.TestCase):
         self.ask("PreparedQuery.Apply", {"Op": "create", "Query": query | {"Name": "a"}})
         self.assertIn("name is too long", self.speaker.call("PreparedQuery.Execute", pack(HERE | {"QueryIDOrName": query["Name"]}))[0])
 
+    def test_a_service_that_comes_behind_a_wildcard_gateway_moves_the_index(self):
+        entry = {"Kind": "terminating-gateway", "Name": "gw", "Services": [{"Name": "*"}]}
+        self.speaker.ask("ConfigEntry.Apply", Inside([entry["Kind"], HERE | {"Op": "upsert", "Entry": entry}]))
+        self.register(FIRST, Service={"Kind": "terminating-gateway", "Service": "gw", "Port": 443})
+        connect = OPTIONS | {"ServiceName": "db", "Connect": True}
+        before = self.ask("Health.ServiceNodes", connect)
+        self.register(FIRST, Service={"Service": "db"})
+        after = self.ask("Health.ServiceNodes", connect)
+        self.assertEqual((len(before["Nodes"] or ()), len(after["Nodes"])), (0, 1))
+        self.assertGreater(after["Index"], before["Index"])
+
     def test_no_service_holds_what_would_be_a_tree_of_gigabytes(self):
         def error(**more):
             return self.speaker.call("Catalog.Register", pack(HERE | {"Node": "n1", "Address": "10.0.0.1", "Service": {"Service": "web"} | more}))[0]

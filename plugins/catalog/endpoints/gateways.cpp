@@ -23,14 +23,14 @@ constexpr std::string_view kind_of(const consul::TerminatingGateway*) {
 
 /// A service that gateways may lead to.
 struct Behind {
-  std::string name; ///< folded
-  bool any;         ///< it is one of those that "*" stands for
+  std::string name;            ///< folded
+  std::uint64_t any_since = 0; ///< from which index on "*" stands for it; 0: it does not
 };
 
 template <class Service>
 bool names(const consul::List<Service>& services, const Behind& behind) {
   return services && std::ranges::any_of(*services, [&](const auto& each) {
-           return each.name == "*" ? behind.any : fold(each.name) == behind.name;
+           return each.name == "*" ? behind.any_since != 0 : fold(each.name) == behind.name;
          });
 }
 
@@ -45,10 +45,14 @@ bool leads_to(const consul::TerminatingGateway& gateway, const Behind& behind) {
 }
 
 Behind behind_of(const Reader& state, std::string_view service) {
-  const auto instances = services::list_of_name(state, service);
-  const bool typical =
-      std::ranges::any_of(instances, [](const auto& at) { return at.service.kind.empty(); });
-  return {fold(service), typical && fold(service) != "consul"};
+  Behind behind{fold(service)};
+  if (behind.name == "consul") return behind;
+  for (const auto& [node, instance] : services::list_of_name(state, service)) {
+    if (instance.kind.empty() &&
+        (behind.any_since == 0 || instance.create_index < behind.any_since))
+      behind.any_since = instance.create_index;
+  }
+  return behind;
 }
 
 } // namespace
@@ -66,6 +70,8 @@ Instances gateways_to(const Reader& state, std::string_view service, Interest& i
     const auto index = services::index_name(gateway->name);
     interest.keys.push_back(index_key(index));
     instances.index = std::max({instances.index, gateway->modify_index, get_index(state, index)});
+    if (!leads_to(*gateway, {behind.name})) // but by "*"
+      instances.index = std::max(instances.index, behind.any_since);
     auto found = services::list_of_name(state, gateway->name);
     std::erase_if(found, [&](const auto& at) { return at.service.kind != kind; });
     if (found.empty()) // the index of the last one has gone with it
