@@ -5,6 +5,7 @@
 #include <proto/consul/message.hpp>
 
 #include <algorithm>
+#include <set>
 
 namespace switchyard::catalog {
 namespace {
@@ -53,9 +54,16 @@ HealthView::Events HealthView::advance(const Snapshot& state, Interest& interest
   consul::IndexedCheckServiceNodes health;
   read_at(state, request_.peer_name, interest, [&](const Reader& own, Interest& of_own) {
     service_nodes(own, request_, of_own, health);
-    const auto renamed = std::string{kRenamedIndexPrefix} + request_.service_name;
-    health.index = std::max(health.index, get_index(own, renamed));
-    of_own.keys.push_back(index_key(renamed));
+    std::set<std::string_view> names{request_.service_name};
+    if (health.nodes) {
+      for (const auto& instance : *health.nodes) // proxies have names of their own
+        names.insert(instance.service->service);
+    }
+    for (const auto name : names) {
+      const auto renamed = std::string{kRenamedIndexPrefix}.append(name);
+      health.index = std::max(health.index, get_index(own, renamed));
+      of_own.keys.push_back(index_key(renamed));
+    }
   });
   const auto index = std::max<std::uint64_t>(health.index, 1);
   const auto instances = std::move(health.nodes).value_or(std::vector<consul::CheckServiceNode>{});

@@ -139,6 +139,23 @@ TEST_F(HealthViewTest, KnowsOfACheckThatGoesUnderTheNameBefore) {
   EXPECT_EQ(advance(view), (Told{"4 +a"}));
 }
 
+TEST_F(HealthViewTest, KnowsOfACheckThatHasLeftAProxy) {
+  consul::RegisterRequest request;
+  request.node = "n1";
+  auto& proxy = request.service.emplace();
+  proxy.id = proxy.service = "sidecar";
+  proxy.kind = "connect-proxy";
+  proxy.proxy.destination_service_name = "web";
+  store.apply(++index, [&](auto& t) { register_all(t, index, request, kUndelayed); });
+  put("other", 80, "db");
+  check("sidecar");
+  HealthView view{"web", "", true, 0};
+  advance(view);
+  check("other");
+  put("later", 80, "db"); // the event has the index of what is watched, not that of the state
+  EXPECT_EQ(advance(view), (Told{"4 +sidecar"}));
+}
+
 /// Its index is that of the proxies that are left, and says nothing of one that has gone.
 TEST_F(HealthViewTest, BeginsAnewForConnect) {
   HealthView view{"web", "", true, 1};
