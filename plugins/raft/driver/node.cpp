@@ -310,10 +310,12 @@ std::shared_ptr<const SnapshotFile> Node::snapshot_of(const SnapshotMeta& meta) 
 }
 
 void Node::cannot_read(const SnapshotMeta& meta) {
-  const std::lock_guard lock{mutex_};
-  if (std::exchange(unreadable_, meta) == meta) return;
-  mend_untried_ = true;
-  work_.notify_one();
+  turn([&](Core&, Time, Effects&) {
+    if (std::exchange(unreadable_, meta) == meta) return;
+    announce_saved(); // there may be a later one already
+    mend_untried_ = true;
+    work_.notify_one();
+  });
 }
 
 bool Node::snapshot_is_unreadable() const {

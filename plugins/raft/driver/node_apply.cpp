@@ -479,10 +479,12 @@ void Node::snapshot_taken(
   after_turn(effects);
 }
 
-/// The log is cut no further than to where the state machine would begin after a crash.
+/// The log is cut no further than to where the state machine would begin after a crash. But
+/// one that others cannot be sent does not wait: the next command may never come.
 void Node::announce_saved() {
   if (!unannounced_) return;
-  if (machine_ && machine_->persistent() && machine_durable_ < unannounced_->index) return;
+  const auto behind = machine_ && machine_->persistent() && machine_durable_ < unannounced_->index;
+  if (behind && !(known_snapshot_ && unreadable_ == known_snapshot_->meta())) return;
   // To close the last descriptor of a removed file frees its blocks, which takes time.
   files_.post([old = std::exchange(known_snapshot_, snapshot_)] {});
   core_->snapshot_saved(*std::exchange(unannounced_, {}), now());

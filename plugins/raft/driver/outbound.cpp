@@ -156,8 +156,9 @@ void Outbound::fill_output() {
           if (!*alive || generation != generation_) return;
           snapshot_reading_ = false;
           if (!part) {
-            all_.node->cannot_read(std::get<SendSnapshot>(requests_.front().what.message).meta);
-            return fail(SY_CLOSE_INTERNAL);
+            const auto meta = std::get<SendSnapshot>(requests_.front().what.message).meta;
+            fail(SY_CLOSE_INTERNAL); // first: the node may send another one at once
+            return all_.node->cannot_read(meta);
           }
           // Behind the last part the other side has to restore it too before it answers.
           const auto scale = part->empty() ? snapshot_size_ / kTimeoutScale : 0;

@@ -359,6 +359,27 @@ TEST_F(RaftTrouble, HasTheSnapshotThatItSendsUntilTheNextOneIsSent) {
   EXPECT_EQ(node->snapshot_of(first), nullptr);
 }
 
+/// The next one ends with an entry that is no command, of which no state machine says durable().
+TEST_F(RaftTrouble, WaitsForNoStateMachineWhenTheSnapshotThatItSendsIsDamaged) {
+  one.persistent = true;
+  lead_with_one();
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  node->durable(one.restored().second);
+  const auto damaged = snapshot_on_disk()->meta();
+  node->cannot_read(damaged);
+  EXPECT_TRUE(adds_nonvoter("s3"));
+  ASSERT_TRUE(comes([&] { return trouble().empty(); }));
+  EXPECT_EQ(node->snapshot_of(damaged), nullptr);
+
+  wait_for_files(); // the one before has been removed
+  const auto next = snapshot_on_disk()->meta();
+  EXPECT_EQ(apply("b"), "2");
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  EXPECT_NE(node->snapshot_of(next), nullptr);
+  node->cannot_read(next);
+  EXPECT_EQ(node->snapshot_of(next), nullptr);
+}
+
 TEST_F(RaftTrouble, LetsAnotherServerLeadWhenItCanApplyNothing) {
   lead_an_agreeable_one(settings());
   std::promise<void> idle; // also when it is a disk that the thread of the files waits for
