@@ -85,8 +85,11 @@ public:
   }
 
   result<void> sync() override {
-    if (::fdatasync(fd_.get()) != 0) return last_error();
-    return {};
+    if (::fdatasync(fd_.get()) == 0) return {};
+    const auto error = last_error();
+    // Linux tells it once and keeps the pages as clean: the next start would take them for written.
+    ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED);
+    return error;
   }
 
   [[nodiscard]] bool displaced() const override {
