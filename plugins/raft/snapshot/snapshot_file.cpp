@@ -207,7 +207,8 @@ SnapshotFile::open(Disk& disk, const std::string& name) {
       *body + opened->size_ + blocks_of(opened->size_) * kChecksumSize + kTrailerSize;
   const bool named = snapshot_name(opened->meta_, SnapshotOrigin::Taken) == name ||
                      snapshot_name(opened->meta_, SnapshotOrigin::Received) == name;
-  if (opened->size_ > *size || expected != *size || !named) return LogError::Damaged;
+  if (opened->size_ > *size || expected != *size) return none; // a client's bytes, and no trailer
+  if (!named) return LogError::Damaged;
   opened->name_ = name;
   opened->accepted_ = accepted;
   return std::shared_ptr<const SnapshotFile>{std::move(opened)};

@@ -133,6 +133,20 @@ TEST(RaftSnapshotStore, LosesNothingInACrash) {
   }
 }
 
+TEST(RaftSnapshotFile, IsUnfinishedWhenItEndsWithAValueThatLooksLikeItsEnd) {
+  SimulatedDisk disk;
+  ASSERT_TRUE(write(disk, meta(7), {}));
+  const auto whole = *disk.open(snapshot_name(meta(7), SnapshotOrigin::Taken));
+  std::vector<std::byte> value(whole->size().value());
+  ASSERT_TRUE(whole->read(0, value));
+  ASSERT_TRUE(write(disk, meta(9), value));
+  const auto cut = *disk.open(snapshot_name(meta(9), SnapshotOrigin::Taken));
+  ASSERT_TRUE(cut->resize(cut->size().value() - 24)); // the block's checksum, and the trailer
+  const auto file = latest(disk);
+  ASSERT_NE(file, nullptr);
+  EXPECT_EQ(file->meta().index, 7U);
+}
+
 TEST(RaftSnapshotFile, NoticesEveryDamagedByte) {
   const auto content = bytes(kBlock + 100);
   const auto name = snapshot_name(meta(7), SnapshotOrigin::Taken);
