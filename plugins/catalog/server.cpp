@@ -429,7 +429,7 @@ std::string Server::name_of(const std::string& id) const {
 /// Not of a server that stops: its workers end with what they were to do later.
 void Server::expire(const std::string& session) {
   const auto machine = this->machine();
-  if (!machine || closing_ || !leadership_.leader().here) return;
+  if (!machine || closing_ || !leadership_.ready()) return; // nor could it be renewed
   if (!sessions::get(*machine->snapshot(), session)) return;
   consul::SessionRequest request;
   request.datacenter = config_.datacenter;

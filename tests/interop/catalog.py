@@ -241,6 +241,20 @@ class Catalog(Clustered):
         nodes = {each["Node"].decode() for each in speaker.ask("Catalog.ListNodes", {})["Nodes"]}
         self.assertEqual((nodes, instances("web")), ({leader.name, used.name, "elsewhere"}, {used.name}))
 
+    def test_one_whose_state_waits_for_its_disk_knows_that_it_leads_no_more(self):
+        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
+            members = self.cluster(3, catalog={"apply_timeout": "3s"})
+        old = self.leader_of(members)
+        other = next(member for member in members if member is not old)
+        (state,) = pathlib.Path(old.plugins["catalog"]["config"]["data_dir"]).glob("state-*")
+        os.mkfifo(state / "still")
+        speaker = self.speaker(old)
+        write = lambda key, value: {"Op": "set", "DirEnt": {"Key": key, "Value": value}}
+        self.assertTrue(any(speaker.call("KVS.Apply", pack(write(f"k{number}", bytes(500_000))))[0] for number in range(400)), "it stands still")
+        command("cluster", "transfer", "--socket", old.server.socket)
+        until(lambda: self.speaker(other).call("KVS.Apply", pack(write("later", "x")))[0] == "", "another one leads")
+        until(lambda: self.ask(old, "KVS.Get", {"Key": "later"}).get("Entries"), "it asks that one")
+
     def passed_to_a_frozen_leader(self, method, request, meanwhile=lambda follower: None):
         members = self.cluster(3)
         leader = self.leader_of(members)

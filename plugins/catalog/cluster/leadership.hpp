@@ -20,7 +20,7 @@ namespace switchyard::catalog {
       SY_HAS(&state, sy_raft_state, last_contact) ? state.last_contact : 0};
 }
 
-/// Who leads, as raft last told it. Any thread.
+/// Who leads, as raft last told it; that this server does is also asked. Any thread.
 class Leadership {
 public:
   explicit Leadership(const RaftConsensus& raft) : raft_{raft} {}
@@ -54,6 +54,7 @@ public:
 
   /// This server leads, and its state lacks no write that was acknowledged.
   [[nodiscard]] bool ready() const {
+    make_sure();
     {
       const std::lock_guard lock{mutex_};
       if (!closed_) return leader_.here && caught_up_ >= leader_.term;
@@ -72,6 +73,7 @@ public:
   /// Whether somebody is known to lead, and how long ago a leader was heard: what is here may be
   /// that old, and agents hold it against their `max_stale`.
   void describe(consul::QueryMeta& answer) const {
+    make_sure();
     {
       const std::lock_guard lock{mutex_};
       answer.known_leader = leader_.here || !leader_.address.empty();
@@ -94,9 +96,31 @@ public:
   }
 
 private:
+  using Clock = std::chrono::steady_clock;
+
+  static constexpr std::chrono::milliseconds kTakenOnTrust{50}; ///< to ask takes raft's lock
+
+  /// Raft tells between two commands, and one may wait for the disk for any time: a leader asks.
+  void make_sure() const {
+    const auto now = Clock::now();
+    std::uint64_t term = 0;
+    {
+      const std::lock_guard lock{mutex_};
+      if (!leader_.here || now < sure_until_) return;
+      term = leader_.term;
+    }
+    static_cast<void>(raft_.state([&](const sy_raft_state& state) {
+      const std::lock_guard lock{mutex_};
+      sure_until_ = now + kTakenOnTrust;
+      const auto lost = state.role != SY_RAFT_LEADER || state.term != term;
+      if (lost && leader_.here && leader_.term == term) leader_ = {false, {}, term};
+    }));
+  }
+
   const RaftConsensus& raft_;
   mutable std::mutex mutex_;
-  Leader leader_;
+  mutable Leader leader_;
+  mutable Clock::time_point sure_until_;
   std::uint64_t caught_up_ = 0;
   bool closed_ = false;
   bool ever_ = false;
