@@ -264,6 +264,22 @@ TEST_F(RaftTrouble, ReplacesASnapshotThatCannotBeReadOnceThereIsAnEntryBehindIt)
   EXPECT_TRUE(comes([&] { return trouble().empty() && node->snapshot_of(next) == nullptr; }));
 }
 
+TEST_F(RaftTrouble, TakesNoCommandUntilItsStateMachineHasTheRestoredState) {
+  lead_with_one();
+  std::future<Ended> restored;
+  std::future<Ended> early;
+  {
+    const std::lock_guard unanswered{one.asked};
+    restored = begin_call(Call::Restore{file_of("another book"), 100});
+    ASSERT_TRUE(comes([&] { return one.restored().second > 100; }));
+    early = begin_call(Call::Propose{"b", {}});
+    host.on_loop(0, [] {}); // it has been decided now
+  }
+  EXPECT_EQ(early.get().status, SY_RAFT_TRANSFERRING);
+  EXPECT_EQ(restored.get().status, SY_OK);
+  EXPECT_EQ(apply("c"), "2");
+}
+
 TEST_F(RaftTrouble, AppliesNothingToAStateMachineThatHasNotKeptASnapshot) {
   lead_with_one();
   one.keeps = false;
