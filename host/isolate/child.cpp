@@ -179,7 +179,7 @@ private:
   }
 
   sy_status init(sy_error& error) {
-    const auto& [name, path, staged, sha256, generation, verified, trial] = request_.plugin;
+    const auto& [name, path, staged, sha256, generation, verified, trial, coming] = request_.plugin;
     // Only what the plugin dials needs them, and it dials nobody before activate(). The files may
     // have moved since the configuration was read.
     const auto may_dial = !trial || verified.manifest.rehearse;

@@ -207,7 +207,8 @@ const sy_plugin& StandIn::api() const noexcept {
 sy_status StandIn::init(const sy_host* host, sy_string settings, sy_error* error) {
   services_ = &InstanceServices::of(host);
   limit_ = around_.config.limits.control_timeout;
-  IsolatedRequest request{plugin_, {settings.data, settings.size}, SY_LOG_TRACE, around_.config};
+  const auto& config = plugin_.coming ? *plugin_.coming : around_.config;
+  IsolatedRequest request{plugin_, {settings.data, settings.size}, SY_LOG_TRACE, config};
   while (request.log_level < SY_LOG_ERROR && !services_->shared.log.enabled(request.log_level))
     ++request.log_level;
   request.config.host.loops = static_cast<std::uint32_t>(around_.loops.size());
@@ -220,7 +221,7 @@ sy_status StandIn::init(const sy_host* host, sy_string settings, sy_error* error
     }
     ::eventfd_write(wake_.get(), 1);
   };
-  const auto patience = around_.config.limits.restart_wait;
+  const auto patience = config.limits.restart_wait;
   for (auto* owner : around_.loops)
     lanes_.push_back(
         std::make_shared<Lane>(*owner, *services_, patience, limit_, accuse, around_.give_anew));

@@ -85,6 +85,7 @@ struct Instance::State {
       config.isolation == Isolation::Process ? limit + kStandInMargin : limit,
       config.name};
 
+  std::shared_ptr<const Config> coming;
   PluginState state = PluginState::Found;
   std::string why;
   std::string forced;
@@ -110,7 +111,7 @@ struct Instance::State {
   }
 
   [[nodiscard]] StagedPlugin staged() const {
-    return {config.name, path, file->path(), file->sha256(), generation, *verified};
+    return {config.name, path, file->path(), file->sha256(), generation, *verified, false, coming};
   }
 
   void log(sy_log_level level, std::string_view line) const {
@@ -308,6 +309,10 @@ Instance::Instance(const PluginEnvironment& environment, PluginOrigin origin)
 
 Instance::~Instance() {
   stop();
+}
+
+void Instance::come_with(const Config& config) {
+  state_->coming = std::make_shared<const Config>(config);
 }
 
 OrRefusal<void> Instance::verify() {

@@ -107,6 +107,10 @@ public:
   Instance(const Instance&) = delete;
   Instance& operator=(const Instance&) = delete;
 
+  /// Before verify(): a process of its own gets the settings of `config`, which is not in force
+  /// yet.
+  void come_with(const Config& config);
+
   /// Found → Verified: copies the file and reads its manifest. Runs none of its code.
   OrRefusal<void> verify();
 

@@ -2,6 +2,7 @@
 
 #include <switchyard/plugin.h>
 
+#include <host/config/config.hpp>
 #include <host/plugin/refusal.hpp>
 #include <host/plugin/verify.hpp>
 
@@ -23,7 +24,8 @@ struct StagedPlugin {
   std::string sha256; ///< of that, in hex
   std::uint32_t generation = 0;
   VerifiedPlugin verified;
-  bool trial = false; ///< its own process ends before it could serve anybody
+  bool trial = false;                     ///< its own process ends before it could serve anybody
+  std::shared_ptr<const Config> coming{}; ///< that a reload brings with it; null: the one in force
 };
 
 /// How its process is.

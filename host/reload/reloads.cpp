@@ -313,6 +313,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
     return at(wanted, *refusal);
   }
   auto& generation = joins ? known->serving() : known->prepare({.config = wanted});
+  generation.come_with(next_);
   auto judged = generation.verify();
   if (judged && !changed) judged = try_out(reloads_.around.plugins, next_.swap, generation);
   if (!judged && !changed) { // nobody has asked for it: see why_it_stays()

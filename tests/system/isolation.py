@@ -228,6 +228,16 @@ class Ends(unittest.TestCase):
                 self.assertTrue(settles(lambda: process_of(server) != pid))
                 self.assertEqual(echo(server.address, STREAM), b"")
 
+    def test_one_that_a_reload_brings_dials_as_the_new_file_says(self):
+        with Server() as server:
+            authority = Authority(server.file.with_name("ca"))
+            certificate, key = authority.issue("server")
+            tls = {"ca": authority.certificate, "certificate": certificate, "key": key, "verify_outgoing": True}
+            server.file.write_text(configuration(server.file.parent, tls=tls, plugins=ECHO))
+            command("reload", "--socket", server.socket)
+            told = json.loads(pathlib.Path(f"/proc/{process_of(server)}/fd/0").read_text())
+            self.assertIs(told["tls"]["verify_outgoing"], True)
+
     def test_while_it_cannot_be_started_connections_wait_for_so_long(self):
         limits = {"restart_wait": "200ms", "restart_delay": "100ms"}
         with Server(plugins={**ECHO, "netrpc": {"library": "netrpc.so"}}, limits=limits) as server:
