@@ -523,6 +523,10 @@ void Instance::stand_aside() noexcept {
   if (state_->state == PluginState::Serving) state_->state = PluginState::Warm;
 }
 
+void Instance::take_signature(std::string signature) {
+  state_->file->take_signature(std::move(signature));
+}
+
 void Instance::fail(Refusal refusal) {
   if (state_->code) {
     static_cast<void>(state_->or_end(std::move(refusal)));

@@ -187,6 +187,9 @@ public:
   /// Serving → Warm: another generation has published. A Quiesced one stays that.
   void stand_aside() noexcept;
 
+  /// Its bytes have been signed anew. From Staged on.
+  void take_signature(std::string signature);
+
   /// Marks it refused for a reason that lies outside of it, and ends what has begun.
   void fail(Refusal refusal);
 

@@ -36,6 +36,8 @@ public:
   /// What stood in source.sig, at most one byte more than a signature has; empty: nothing.
   [[nodiscard]] const std::string& signature() const noexcept { return signature_; }
 
+  void take_signature(std::string signature) noexcept { signature_ = std::move(signature); }
+
   /// Renames it to "<id>-<version>-<first 8 of sha256>-g<n>.so" with the first free n from
   /// `generation` on, which it returns; or what the system says.
   [[nodiscard]] boost::system::result<std::uint32_t>

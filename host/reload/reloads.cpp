@@ -119,7 +119,8 @@ private:
   Fault verify(const PluginConfig& wanted, bool changed);
   std::string why_it_stays(const Generations& known, const PluginConfig& wanted);
   [[nodiscard]] bool only_keys_differ(const Generations& known, const PluginConfig& wanted) const;
-  [[nodiscard]] std::string why_untrusted(PluginConfig wanted) const;
+  [[nodiscard]] PluginConfig settled(PluginConfig wanted) const;
+  [[nodiscard]] std::string why_untrusted(const PluginConfig& wanted) const;
   [[nodiscard]] std::string refusal_of_file(const PluginConfig& wanted) const;
   Fault plan();
   OrRefusal<void> plan_hand_over(Fresh& fresh);
@@ -130,6 +131,7 @@ private:
   OrRefusal<void> prove(Instance& generation, Clock::duration paused = {}) const;
   OrRefusal<void> hand_over(Fresh& fresh);
   void leave();
+  void take_signatures();
   std::string undo(const std::string& why, const std::shared_ptr<Reload>& next = nullptr);
   bool turn_clients_away();
   void finish();
@@ -312,7 +314,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   } else if (const auto refusal = reloads_.around.swaps.not_now(wanted.name)) {
     return at(wanted, *refusal);
   }
-  auto& generation = joins ? known->serving() : known->prepare({.config = wanted});
+  auto& generation = joins ? known->serving() : known->prepare({.config = settled(wanted)});
   generation.come_with(next_);
   auto judged = generation.verify();
   if (judged && !changed) judged = try_out(reloads_.around.plugins, next_.swap, generation);
@@ -349,26 +351,24 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
                          : refusal + "; \"switchyard check\" tells whether a restart would take it";
 }
 
-/// Then it needs no new generation, of which exclusive plugins could not all have one. With
-/// another signature it does, for that is what its copy will be kept with; but an exclusive one not
-/// while the signature that it came with is trusted too.
+/// Then it needs no new generation, of which exclusive plugins could not all have one.
 bool Reloads::Reload::only_keys_differ(const Generations& known, const PluginConfig& wanted) const {
   auto now = *std::ranges::find(config().plugins, wanted.name, &PluginConfig::name);
   now.trusted_keys = wanted.trusted_keys;
   const auto& serving = known.serving();
-  const auto file = source_of(next_.host, wanted);
-  if (now != wanted || serving.state() != PluginState::Serving ||
-      sha256_of(file) != serving.sha256())
-    return false;
-  if (read_signature(file) == serving.signature()) return true;
-  return serving.manifest()->exclusive &&
-         refusal_of({wanted.name, file, {}, serving.signature()}, wanted).empty();
+  return now == wanted && serving.state() == PluginState::Serving &&
+         sha256_of(source_of(next_.host, wanted)) == serving.sha256();
+}
+
+/// As it is from the flip on: where the file names what was swapped in, it is the one that counts.
+PluginConfig Reloads::Reload::settled(PluginConfig wanted) const {
+  if (std::ranges::find(named_, wanted.name) != named_.end()) wanted.swapped.clear();
+  return wanted;
 }
 
 /// The files of the keys may hold others by now, under the same names. Empty: it is trusted.
-std::string Reloads::Reload::why_untrusted(PluginConfig wanted) const {
-  if (std::ranges::find(named_, wanted.name) != named_.end()) wanted.swapped.clear();
-  return wanted.trusted_keys.empty() ? std::string{} : refusal_of_file(wanted);
+std::string Reloads::Reload::why_untrusted(const PluginConfig& wanted) const {
+  return wanted.trusted_keys.empty() ? std::string{} : refusal_of_file(settled(wanted));
 }
 
 std::string Reloads::Reload::refusal_of_file(const PluginConfig& wanted) const {
@@ -464,6 +464,7 @@ Reloads::Reload::Fault Reloads::Reload::flip() {
   plugins().follow();
   if (const auto stuck = (*follow)()) warnings_.push_back(*stuck);
   leave();
+  take_signatures();
   if (const auto& unsaved = reloads_.around.plugins.records.unsaved(); !unsaved.empty())
     warnings_.push_back(unsaved);
   return std::nullopt;
@@ -535,6 +536,20 @@ void Reloads::Reload::leave() {
     reloads_.depart(*plugin, plugin->serving());
   }
   around.plugins.sweep();
+}
+
+/// A rollback or a quarantine needs one that is trusted then, when the file may be another.
+void Reloads::Reload::take_signatures() {
+  for (const auto& wanted : next_.plugins) {
+    auto& serving = plugins().find(wanted.name)->serving();
+    if (wanted.trusted_keys.empty() || serving.state() != PluginState::Serving) continue;
+    auto signature = read_signature(source_of(next_.host, wanted));
+    if (signature == serving.signature() ||
+        !refusal_of({wanted.name, serving.staged(), {}, signature}, wanted).empty())
+      continue;
+    serving.take_signature(std::move(signature));
+    reloads_.around.plugins.records.signed_anew(serving);
+  }
 }
 
 /// Those that have changed hands have them again, and what is new goes: consumers before providers.

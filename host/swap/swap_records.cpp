@@ -308,6 +308,12 @@ bool SwapRecords::rolled_back(std::string_view plugin) const {
   return found != records_.end() && found->second.rolled_back;
 }
 
+void SwapRecords::signed_anew(const Instance& generation) {
+  if (!records_.contains(generation.name())) return;
+  keep(generation, {});
+  save();
+}
+
 void SwapRecords::named(std::string_view plugin) {
   const auto found = records_.find(plugin);
   if (found == records_.end()) return;

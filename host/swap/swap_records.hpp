@@ -81,6 +81,9 @@ public:
   /// Whether the operator has left that one by a rollback.
   [[nodiscard]] bool rolled_back(std::string_view plugin) const;
 
+  /// Its copy, if one is kept, gets the signature that it has now.
+  void signed_anew(const Instance& generation);
+
   /// plugins.toml names the version that is in use, now.
   void named(std::string_view plugin);
 

@@ -68,6 +68,27 @@ class Trust(VersionCase):
         self.assertEqual(self.plugin()["sha256"], after)
         process.stop()
 
+    def test_so_does_one_that_a_reload_finds_signed_anew(self):
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        self.sign_all_with_a_new_key()
+        self.ask("reload")
+        self.swap(self.other)
+        self.ask("plugin", "rollback", "swapped")
+        process.stop()
+
+    def test_and_one_that_was_swapped_in_before_there_were_keys(self):
+        self.write()
+        process = self.start()
+        self.swap(self.sound)
+        self.install(self.sound, self.good.name)
+        self.sign_all_with_a_new_key()
+        self.file.write_text(self.file.read_text() + 'isolation = "process"\n')  # which takes a generation
+        self.ask("reload")
+        self.swap(self.other)
+        self.ask("plugin", "rollback", "swapped")
+        process.stop()
+
     def test_a_reload_tells_of_a_key_that_was_exchanged(self):
         self.sign_all_with_a_new_key()
         process = self.start()
@@ -95,7 +116,7 @@ class Trust(VersionCase):
         self.ask("plugin", "rollback", "swapped")  # to a copy that has the new signature
         process.stop()
 
-    def test_an_exclusive_plugin_that_is_signed_anew_first_needs_no_generation_for_one_more_key(self):
+    def test_an_exclusive_plugin_that_is_signed_anew_needs_no_generation(self):
         self.good = self.install(VERSIONS / "exclusive_good.so", self.good.name)
         config = {"file": self.directory / "counter"}
         self.sign_all_with_a_new_key()
@@ -104,10 +125,10 @@ class Trust(VersionCase):
         process = self.start()
         key, new = self.trust_a_new_key()
         command("plugin", "sign", self.good, "--key", key)
-        for keys, generation in ([old, new], 1), ([new], 2):
+        for keys in [old, new], [new]:
             self.write(host={"trusted_keys": [str(each) for each in keys]}, config=config)
             self.ask("reload")
-            self.assertEqual(self.plugin()["generation"], generation)
+            self.assertEqual(self.plugin()["generation"], 1)
         process.stop()
 
     def test_signatures(self):
