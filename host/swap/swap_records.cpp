@@ -133,6 +133,9 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
     const auto found = records_.find(plugin.name);
     if (found == records_.end()) continue;
     const auto& record = found->second;
+    if (!record.quarantined && !record.now.configured &&
+        configured_sha256(config.host, plugin) == record.now.sha256)
+      named(plugin.name);           // it has been installed since
     if (in_place(record).empty()) { // what it says of the version before is of another one's
       const auto own = sha256_of(host::source_of(config.host, plugin));
       if (own && *own != record.now.sha256) unused_.insert(plugin.name);

@@ -77,6 +77,16 @@ class Swapped(VersionCase):
         self.assertNotIn("(swapped)", self.ask("status"))
         process.stop()
 
+    def test_hides_no_upgrade_once_a_start_has_found_it_installed(self):
+        process = self.start()
+        self.swap(self.other)
+        process.stop()
+        for version in (self.other, self.another("third.so")):
+            self.install(version, self.good.name)
+            process = self.start()
+            self.assertEqual(self.plugin()["sha256"], hashlib.sha256(version.read_bytes()).hexdigest())
+            process.stop()
+
     def test_can_be_taken_back_by_another_process(self):
         process = self.start()
         before = self.plugin()["sha256"]
