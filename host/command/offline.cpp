@@ -51,6 +51,8 @@ Forecast forecast(const Config& config) {
   auto started = config;
   auto warnings = records->overlay(started);
   if (counted) warnings.insert(warnings.begin(), *counted);
+  if (auto back = records->steps_back(started); !back.empty())
+    return {std::move(back), std::move(warnings)};
   if (started.plugins == config.plugins) return {std::move(configured), std::move(warnings)};
   auto problems = check_plugins(started);
   records->add_way_out(started, problems);

@@ -217,6 +217,7 @@ public:
 
   /// After recall(). What keeps the server from starting, a sentence each.
   std::vector<std::string> start() {
+    if (auto back = records_->steps_back(config_); !back.empty()) return back;
     auto problems = server_.start();
     records_->add_way_out(config_, problems);
     return problems;

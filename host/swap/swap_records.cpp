@@ -134,10 +134,12 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
     if (found == records_.end()) continue;
     const auto& record = found->second;
     if (!record.quarantined && !record.now.configured &&
-        configured_sha256(config.host, plugin) == record.now.sha256)
-      named(plugin.name);           // it has been installed since
+        configured_sha256(config.host, plugin) == record.now.sha256) {
+      installed_.insert(plugin.name);
+      continue;
+    }
+    const auto own = sha256_of(host::source_of(config.host, plugin));
     if (in_place(record).empty()) { // what it says of the version before is of another one's
-      const auto own = sha256_of(host::source_of(config.host, plugin));
       if (own && *own != record.now.sha256) unused_.insert(plugin.name);
       continue;
     }
@@ -150,14 +152,31 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
                               : ""));
       unused_.insert(plugin.name);
     } else {
-      const auto crashes = record.quarantined &&
-                           sha256_of(host::source_of(config.host, plugin)) == record.now.sha256;
+      const auto crashes = record.quarantined && own == record.now.sha256;
       sentences.push_back(
           about + " is started in the place of \"" + plugin.library + "\", as " + data_dir_ +
           "/swapped.json says; \"switchyard plugin swap " + plugin.name + "\" goes back to that" +
           (crashes ? ", which was quarantined for crashing the server" : ""));
       plugin.swapped = in_place(record);
     }
+  }
+  return sentences;
+}
+
+std::vector<std::string> SwapRecords::steps_back(const Config& config) const {
+  std::vector<std::string> sentences;
+  for (const auto& plugin : config.plugins) {
+    const auto found = records_.find(plugin.name);
+    if (found == records_.end()) continue;
+    const auto& record = found->second;
+    if (!record.one_way || !record.before ||
+        sha256_of(host::source_of(config.host, plugin)) != record.before->sha256)
+      continue;
+    sentences.push_back(
+        "plugin " + plugin.name + ": version " + record.before->version +
+        " cannot go on from what " + record.now.version + " (sha256 " + short_hash(record.now) +
+        ") has written: install that; or, with its data of before the swap, move " + data_dir_ +
+        "/swapped.json aside");
   }
   return sentences;
 }
@@ -178,6 +197,7 @@ void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& pr
 
 void SwapRecords::started(std::string_view plugin) {
   if (unused_.contains(plugin)) discard(plugin);
+  if (installed_.contains(plugin)) named(plugin);
 }
 
 std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {

@@ -45,11 +45,14 @@ public:
   /// `config`'s own, if it can be used. A sentence for each, whether it is or not.
   [[nodiscard]] std::vector<std::string> overlay(Config& config);
 
+  /// A sentence for each plugin whose one-way swap a start with the overlaid `config` would undo.
+  [[nodiscard]] std::vector<std::string> steps_back(const Config& config) const;
+
   /// Adds to `problems`, which keep a server with the overlaid `config` from starting, how to start
   /// without what was swapped in: if anything was, and they are about plugins.
   void add_way_out(const Config& config, std::vector<std::string>& problems) const;
 
-  /// The server has started and `plugin` serves: what overlay() could not use is forgotten. Not
+  /// The server has started and `plugin` serves: what overlay() has not used is forgotten. Not
   /// before, for what kept it from that may have kept the server from starting, and be mended.
   void started(std::string_view plugin);
 
@@ -123,8 +126,9 @@ private:
 
   std::string data_dir_; ///< absolute
   SwapRecordMap records_;
-  std::map<std::string, Original> owed_;      ///< copies that are to be made, by their paths
-  std::set<std::string, std::less<>> unused_; ///< plugins whose records overlay() has left
+  std::map<std::string, Original> owed_;         ///< copies that are to be made, by their paths
+  std::set<std::string, std::less<>> unused_;    ///< plugins whose records overlay() has left
+  std::set<std::string, std::less<>> installed_; ///< and those whose file is what was swapped in
   std::string unsaved_;
   bool pretends_ = false;
 };

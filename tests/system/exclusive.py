@@ -243,6 +243,16 @@ class Exclusive(unittest.TestCase):
                 self.assertIn("has no version to go back to", command("plugin", "rollback", "exclusive", "--socket", server.socket, expected=1))
                 again.stop()
 
+    def test_nor_does_a_copy_that_is_damaged(self):
+        with self.server() as server:
+            self.swap(server, "one_way")
+            kept = server.file.with_name("data") / f"kept/exclusive-{server.status()['plugins'][0]['sha256'][:16]}.so"
+            Process.stop(server)
+            kept.chmod(0o700)
+            kept.write_bytes(kept.read_bytes() + b"\0")
+            for word in ("check", "serve"):
+                self.assertRegex(command(word, "--config", server.file, expected=1), "cannot go on from what .* has written.*swapped.json aside")
+
     def test_one_that_hangs_while_it_lets_go_serves_no_more(self):
         with self.server() as server:
             self.swap(server, "hang_in_quiesce")
