@@ -273,7 +273,9 @@ std::string SwapRecords::committed(
     committed_again(serving, configured);
   } else {
     SwapRecord record{
-        .now = keep(serving, configured), .before = std::nullopt, .rolled_back = rolled_back};
+        .now = keep(serving, configured),
+        .before = std::nullopt,
+        .rolled_back = rolled_back || goes_back(serving)};
     if (before != nullptr) {
       record.before = keep(*before, configured);
       record.one_way = serving.manifest()->exclusive &&
@@ -329,6 +331,14 @@ SwapRecords::held_against(std::string_view plugin, std::string_view sha256) cons
 bool SwapRecords::rolled_back(std::string_view plugin) const {
   const auto found = records_.find(plugin);
   return found != records_.end() && found->second.rolled_back;
+}
+
+/// To the version before, by a reload or by name: that is a rollback too.
+bool SwapRecords::goes_back(const Instance& serving) const {
+  const auto found = records_.find(serving.name());
+  if (found == records_.end()) return false;
+  const auto& record = found->second;
+  return !record.rolled_back && record.before && record.before->sha256 == serving.sha256();
 }
 
 void SwapRecords::signed_anew(const Instance& generation) {

@@ -118,6 +118,7 @@ private:
   /// `configured`: the sha256 of the file that plugins.toml names.
   KeptVersion keep(const Instance& generation, std::string_view configured);
   void committed_again(const Instance& serving, std::string_view configured);
+  [[nodiscard]] bool goes_back(const Instance& serving) const;
   [[nodiscard]] std::string plugin_in_place(std::string_view plugin) const;
   [[nodiscard]] std::string source_of(const Instance& generation) const;
   void save();

@@ -479,6 +479,18 @@ class Crashes(VersionCase):
         self.assertIn("rollback is possible", self.ask("plugin", "rollback", "swapped"), "forward again")
         process.stop()
 
+    def test_nor_to_what_was_left_by_a_reload(self):
+        self.write(library=self.bad)
+        process = self.start()
+        for library in (self.good, self.bad):
+            self.write(library=library)
+            self.ask("reload")
+        for _ in range(2):
+            self.crash(process)
+            process = self.start()
+        self.assertNotIn("quarantined", process.log)
+        process.stop()
+
     def test_on_the_control_thread_are_told_and_counted_too(self):
         self.window = "60s"
         self.write()
