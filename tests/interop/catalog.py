@@ -252,7 +252,8 @@ class Catalog(Clustered):
         write = lambda key, value: {"Op": "set", "DirEnt": {"Key": key, "Value": value}}
         self.assertTrue(any(speaker.call("KVS.Apply", pack(write(f"k{number}", bytes(500_000))))[0] for number in range(400)), "it stands still")
         command("cluster", "transfer", "--socket", old.server.socket)
-        until(lambda: self.speaker(other).call("KVS.Apply", pack(write("later", "x")))[0] == "", "another one leads")
+        to_other = self.speaker(other)
+        until(lambda: to_other.call("KVS.Apply", pack(write("later", "x")))[0] == "", "another one leads")
         until(lambda: self.ask(old, "KVS.Get", {"Key": "later"}).get("Entries"), "it asks that one")
 
     def passed_to_a_frozen_leader(self, method, request, meanwhile=lambda follower: None):
