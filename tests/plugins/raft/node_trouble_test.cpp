@@ -202,6 +202,7 @@ TEST_F(RaftTrouble, DoesNotStartWithoutItsBallotBesideASnapshotEither) {
 
   node->begin({});
   node->bind(two.machine());
+  ASSERT_TRUE(comes([&] { return two.is_placed(); }));
   ASSERT_TRUE(adds_nonvoter("s3"));
   ASSERT_EQ(begin_call(Call::Restore{file_of("another book"), 0}).get().status, SY_OK);
   is_refused();
