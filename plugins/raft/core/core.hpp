@@ -315,6 +315,9 @@ private:
   Role role_ = Role::Follower;
   std::string leader_id_;
   std::string leader_address_;
+  /// The id of the ballot's candidate: two servers may say the same address, as the default one.
+  /// Not kept across a start, for nobody needs to be told of a vote twice.
+  std::string voted_for_;
   std::uint64_t followed_ = 0; ///< the last term in which another has led here, since the start
   Time last_contact_;
   std::optional<Time> contradicted_since_;

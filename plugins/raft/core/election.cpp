@@ -54,7 +54,10 @@ void Core::begin_election(Election election, bool transfer, Time now) {
   election_term_ = ballot_.term + 1;
   votes_.clear();
   own_vote_counted_ = election == Election::PreVote;
-  if (election == Election::Vote) save_ballot(election_term_, settings_.address);
+  if (election == Election::Vote) {
+    save_ballot(election_term_, settings_.address);
+    voted_for_ = settings_.id;
+  }
   // One that has lost its vote burns those of others, so it tries more rarely than they do.
   arm_election(settings_.election_timeout * (self_votes() ? 1 : 4), now);
 

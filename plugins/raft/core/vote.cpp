@@ -26,13 +26,15 @@ void Core::receive(RequestId request, const RequestVoteRequest& message, Time no
 
   const auto* member = from.id.empty() ? nullptr : members.find(from.id);
   const bool no_voter = member != nullptr && !member->voter();
-  const bool voted_for_other = !ballot_.candidate.empty() && ballot_.candidate != candidate;
+  const bool same = ballot_.candidate == candidate && voted_for_ == from.id;
+  const bool voted_for_other = !ballot_.candidate.empty() && !same;
   if (no_voter || voted_for_other) return answer(request, ballot_write_, reply);
   if (ballot_.candidate.empty()) {
     if (log_newer_than(message.last_index, message.last_term)) {
       return answer(request, ballot_write_, reply);
     }
     save_ballot(ballot_.term, candidate);
+    voted_for_ = from.id;
     last_contact_ = now;
   }
   reply.granted = true;

@@ -255,16 +255,32 @@ protected:
     static_cast<void>(core.take_actions());
   }
 
-  /// Whether s3, whose log is as long, would have its vote.
-  bool would_vote(Time now) {
-    hear(raftwire::PreVoteRequest{header_of("s3", "s3:1"), 5, 5, 4}, now);
+  template <class Vote>
+  bool grants(const raftwire::Request& request, Time now) {
+    hear(request, now);
     bool granted = false;
-    for (const auto& action : core.take_actions()) {
-      if (const auto* answer = std::get_if<Answer>(&action)) {
-        granted = std::get<raftwire::PreVoteAnswer>(answer->body).granted;
+    for (auto actions = core.take_actions(); !actions.empty(); actions = core.take_actions()) {
+      for (const auto& action : actions) {
+        if (const auto* write = std::get_if<SaveBallot>(&action)) core.persisted(write->write, now);
+        const auto* answer = std::get_if<Answer>(&action);
+        if (answer != nullptr && answer->request == requests)
+          granted = std::get<Vote>(answer->body).granted;
       }
     }
     return granted;
+  }
+
+  /// Whether s3, whose log ends at `last`, would have its vote.
+  bool would_vote(Time now, std::uint64_t last = 5) {
+    return grants<raftwire::PreVoteAnswer>(
+        raftwire::PreVoteRequest{header_of("s3", "s3:1"), 5, last, 4}, now);
+  }
+
+  /// In term 5.
+  bool votes_for(std::string_view id, std::string_view address, std::uint64_t last = 5) {
+    return grants<raftwire::RequestVoteAnswer>(
+        raftwire::RequestVoteRequest{header_of(id, address), 5, address, last, 4, false},
+        kBegin + timeout);
   }
 
   const Duration timeout = settings_of_s1().heartbeat_timeout;
@@ -277,6 +293,17 @@ TEST_F(RaftFollower, RefusesOthersWhileItHearsALeader) {
   EXPECT_TRUE(would_vote(kBegin + timeout)); // though its own timer has not fired
   hear_leader(kBegin + timeout);
   EXPECT_FALSE(would_vote(kBegin + timeout));
+}
+
+TEST_F(RaftFollower, VotesForOneOfTwoThatSayTheSameAddress) {
+  EXPECT_TRUE(votes_for("s2", "127.0.0.1:8300"));
+  EXPECT_FALSE(votes_for("s3", "127.0.0.1:8300"));
+  EXPECT_TRUE(votes_for("s2", "127.0.0.1:8300"));
+}
+
+TEST_F(RaftFollower, KeepsItsOwnVoteFromOneThatSaysItsAddress) {
+  core.campaign(kBegin);
+  EXPECT_FALSE(votes_for("s2", "s1:1"));
 }
 
 TEST_F(RaftFollower, CountsTheTimeOutFromWhenItHasHeardLast) {

@@ -15,7 +15,7 @@ EXPRESSIONS = [
     (4, "core/append_entries.cpp", "std::min(message.commit_index, proved)",
      "std::min<std::uint64_t>(message.commit_index, log_.last_index())"),
     (17, "core/replication.cpp", "std::min(commit_, previous + count)", "commit_"),
-    (6, "core/vote.cpp", "!ballot_.candidate.empty() && ballot_.candidate != candidate", "false"),
+    (6, "core/vote.cpp", "!ballot_.candidate.empty() && !same", "false"),
     (8, "core/append_entries.cpp",
      "message.entries.empty() ? ballot_write_ : std::max(ballot_write_, log_write_)", "ballot_write_"),
     (10, "core/vote.cpp", "log_.last_index() > index", "log_.last_index() < index"),
