@@ -214,6 +214,8 @@ private:
   void receive(RequestId, const raftwire::RequestVoteRequest& message, Time now);
   void receive(RequestId, const raftwire::PreVoteRequest& message, Time now);
   [[nodiscard]] bool follows_other(std::string_view candidate, Time now) const noexcept;
+  [[nodiscard]] bool
+  may_stand(const raftwire::Server* member, std::uint64_t index, std::uint64_t term) const noexcept;
   [[nodiscard]] bool log_newer_than(std::uint64_t index, std::uint64_t term) const noexcept;
 
   // snapshot.cpp

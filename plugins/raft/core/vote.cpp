@@ -25,7 +25,7 @@ void Core::receive(RequestId request, const RequestVoteRequest& message, Time no
   reply.term = ballot_.term;
 
   const auto* member = from.id.empty() ? nullptr : members.find(from.id);
-  const bool no_voter = member != nullptr && !member->voter();
+  const bool no_voter = !may_stand(member, message.last_index, message.last_term);
   const bool same = ballot_.candidate == candidate && voted_for_ == from.id;
   const bool voted_for_other = !ballot_.candidate.empty() && !same;
   if (no_voter || voted_for_other) return answer(request, ballot_write_, reply);
@@ -54,7 +54,7 @@ void Core::receive(RequestId request, const PreVoteRequest& message, Time now) {
     return answer(request, ballot_write_, reply);
   }
   reply.term = message.term;
-  reply.granted = (member == nullptr || member->voter()) &&
+  reply.granted = may_stand(member, message.last_index, message.last_term) &&
                   !log_newer_than(message.last_index, message.last_term);
   answer(request, ballot_write_, reply);
 }
@@ -64,6 +64,14 @@ void Core::receive(RequestId request, const PreVoteRequest& message, Time now) {
 bool Core::follows_other(std::string_view candidate, Time now) const noexcept {
   return !leader_address_.empty() && leader_address_ != candidate &&
          (role_ == Role::Leader || hears_leader(now));
+}
+
+/// One that has no vote by this log may have been given it in what this log lacks. Go refuses it
+/// all the same, and a majority may then never have a leader.
+bool Core::may_stand(
+    const raftwire::Server* member, std::uint64_t index, std::uint64_t term) const noexcept {
+  return member == nullptr || member->voter() ||
+         std::pair{term, index} > std::pair{log_.last_term(), log_.last_index()};
 }
 
 bool Core::log_newer_than(std::uint64_t index, std::uint64_t term) const noexcept {

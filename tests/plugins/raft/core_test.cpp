@@ -306,6 +306,19 @@ TEST_F(RaftFollower, KeepsItsOwnVoteFromOneThatSaysItsAddress) {
   EXPECT_FALSE(votes_for("s2", "s1:1"));
 }
 
+/// The leader and s3 have committed that s3 votes, and the leader has died.
+TEST_F(RaftFollower, VotesForOneWhosePromotionItMayHaveMissed) {
+  auto members = core.configurations().latest();
+  members.servers.back().suffrage = raftwire::Suffrage::Nonvoter;
+  const auto encoded = raftwire::encode_configuration(members);
+  const std::vector<raftwire::Entry> entry{{6, 4, raftwire::EntryType::Configuration, encoded, {}}};
+  hear(raftwire::AppendEntriesRequest{header_of("s2", "s2:1"), 4, "s2:1", 5, 4, entry, 0}, kBegin);
+  EXPECT_FALSE(would_vote(kBegin + timeout, 6));
+  EXPECT_TRUE(would_vote(kBegin + timeout, 7));
+  EXPECT_FALSE(votes_for("s3", "s3:1", 6));
+  EXPECT_TRUE(votes_for("s3", "s3:1", 7));
+}
+
 TEST_F(RaftFollower, CountsTheTimeOutFromWhenItHasHeardLast) {
   ASSERT_EQ(core.next_deadline(), kBegin + timeout); // chance adds nothing here
   hear_leader(kBegin + timeout / 4);

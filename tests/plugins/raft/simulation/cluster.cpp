@@ -309,8 +309,8 @@ private:
     return {};
   }
 
-  /// False when the rules of hashicorp/raft leave nobody who could win: it refuses candidates that
-  /// its own configuration does not give a vote, even if it is that configuration that is old.
+  /// False when a rule of hashicorp/raft leaves nobody who could win: it refuses candidates that
+  /// its own configuration does not have, even if it is that configuration that is old.
   bool electable() const {
     return std::ranges::any_of(nodes_, [&](const auto& node) {
       const auto& core = node->core();
@@ -327,12 +327,13 @@ private:
     const auto& members = voter.core().configurations().latest();
     const auto* known = members.find(candidate.name());
     const bool named = candidate.settings.core.header_form == raftwire::HeaderForm::New;
-    const bool refuses = named && !members.servers.empty() && !(known && known->voter());
-    const auto& own = voter.core().log();
-    const auto& other = candidate.core().log();
-    return &voter == &candidate ||
-           (!refuses && std::pair{own.last_term(), own.last_index()} <=
-                            std::pair{other.last_term(), other.last_index()});
+    const auto end_of = [](const Node& node) {
+      return std::pair{node.core().log().last_term(), node.core().log().last_index()};
+    };
+    if (&voter == &candidate) return true;
+    if (!named || members.servers.empty() || (known && known->voter()))
+      return end_of(voter) <= end_of(candidate);
+    return known && end_of(voter) < end_of(candidate);
   }
 
   static bool anything_open(const Node& leader) {
