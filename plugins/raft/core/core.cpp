@@ -28,6 +28,10 @@ Core::Core(Settings settings, Durable durable, const EntrySizes& sizes, Random r
     }
   }
   configurations_.commit(commit_);
+  const auto* self = configurations_.latest().find(settings_.id); // it may have moved since
+  const auto own = ballot_.candidate == settings_.address ||
+                   (self != nullptr && ballot_.candidate == self->address);
+  if (!own) followed_ = ballot_.term;
   arm_election(settings_.heartbeat_timeout, now);
 }
 

@@ -320,7 +320,7 @@ private:
   /// The id of the ballot's candidate: two servers may say the same address, as the default one.
   /// Not kept across a start, for nobody needs to be told of a vote twice.
   std::string voted_for_;
-  std::uint64_t followed_ = 0; ///< the last term in which another has led here, since the start
+  std::uint64_t followed_ = 0; ///< the last term that is known to have been another's
   Time last_contact_;
   std::optional<Time> contradicted_since_;
   Time election_due_;

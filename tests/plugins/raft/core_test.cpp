@@ -216,6 +216,23 @@ TEST(RaftCoreAnew, FollowsThroughTheTimeWhenItVotedAlone) {
   EXPECT_EQ(core.ballot(), (Ballot{6, "s2:1"}));
 }
 
+TEST(RaftCoreAnew, KnowsByItsBallotAfterARestartThatItIsNotAlone) {
+  const auto stands_with = [](Ballot ballot) {
+    Durable durable;
+    durable.ballot = std::move(ballot);
+    durable.log.append(2);
+    durable.configurations.push_back({1, {{{raftwire::Suffrage::Voter, "s1", "before:1"}}}});
+    AnySize sizes;
+    Core core{settings_of_s1(), std::move(durable), sizes, [] { return std::uint64_t{0}; }, kBegin};
+    core.advance(core.next_deadline());
+    return core.role() != Role::Follower;
+  };
+  EXPECT_FALSE(stands_with({5, {}}));
+  EXPECT_FALSE(stands_with({5, "s2:1"}));
+  EXPECT_TRUE(stands_with({3, "s1:1"})); // it has died between its vote and its first entry
+  EXPECT_TRUE(stands_with({3, "before:1"}));
+}
+
 /// A core that follows in a cluster of three, after a version that knew more than the disk.
 class RaftSuccessor : public testing::Test {
 protected:
