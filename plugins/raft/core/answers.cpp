@@ -78,6 +78,11 @@ void Core::answered(SendId id, const AnswerBody& answer, std::string_view error,
   if (halted_ || (!does_not_know && (!error.empty() || !fits(asked, answer)))) {
     return failed(id, now, error);
   }
+  // Two addresses that lead to one member: its disk and its vote are not to count twice.
+  if (const auto called = sender_of(answer);
+      called != at->second.server && configurations_.latest().find(called) != nullptr) {
+    return failed(id, now, "it is called " + std::string{called});
+  }
 
   const auto sent = std::move(outstanding_.extract(at).mapped());
   if (does_not_know) return vote_answered(sent, true, now);

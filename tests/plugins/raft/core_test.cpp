@@ -101,6 +101,23 @@ TEST_F(RaftCore, TakesNothingOfBeforeAServerLeftForNews) {
   EXPECT_EQ(sent, core.log().last_index());
 }
 
+TEST_F(RaftCore, CountsNoAnswerOfOneMemberForAnother) {
+  const raftwire::Header s2{raftwire::kProtocolVersion, raftwire::HeaderForm::New, "s2", "s2:1"};
+  const auto commits = [&](const ServerChange& change) {
+    const auto before = core.commit_index();
+    core.change(1, change, now);
+    for (int turns = 0; turns < 5; ++turns) {
+      for (const auto& send : settle())
+        core.answered(
+            send.id, raftwire::AppendEntriesAnswer{s2, core.term(), 0, true, false}, {}, now);
+    }
+    return core.commit_index() > before;
+  };
+  now = core.next_deadline();
+  EXPECT_TRUE(commits({ServerChange::Kind::AddNonvoter, "s2", "s2:1", 0}));
+  EXPECT_FALSE(commits({ServerChange::Kind::AddVoter, "s3", "alias-of-s2:1", 0}));
+}
+
 /// Whom s2 of three voters asks to lead, when all but `silent` have answered for a while.
 std::string successor_of_s2(std::string_view silent) {
   constexpr auto kVoter = raftwire::Suffrage::Voter;
