@@ -43,6 +43,8 @@ void Core::state_taken(const SnapshotMeta& meta, Time now) {
     finish(lost.call, Outcome::LeadershipLost);
   install(request, meta);
   start_index_ = meta.index + 1;
+  // The entry that would have told them has gone, and nothing behind it is theirs.
+  std::erase_if(peers_, [](const auto& each) { return each.second.leaving_at != 0; });
   for (auto& [id, peer] : peers_) {
     if (peer.mode == Progress::Mode::Snapshot) continue; // the next one follows
     ++peer.epoch;

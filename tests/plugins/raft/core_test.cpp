@@ -118,6 +118,19 @@ TEST_F(RaftCore, CountsNoAnswerOfOneMemberForAnother) {
   EXPECT_FALSE(commits({ServerChange::Kind::AddVoter, "s3", "alias-of-s2:1", 0}));
 }
 
+TEST_F(RaftCore, RestsAfterARestoreThoughARemovedServerIsBehind) {
+  now = core.next_deadline();
+  for (const auto kind : {ServerChange::Kind::AddNonvoter, ServerChange::Kind::Remove}) {
+    core.change(1, {kind, "s2", "s2:1", 0}, now);
+    settle();
+  }
+  ASSERT_TRUE(core.restore(2, 1, 0, now));
+  core.snapshot_ready(1, now);
+  settle();
+  core.advance(now);
+  EXPECT_GT(core.next_deadline(), now);
+}
+
 /// Whom s2 of three voters asks to lead, when all but `silent` have answered for a while.
 std::string successor_of_s2(std::string_view silent) {
   constexpr auto kVoter = raftwire::Suffrage::Voter;
