@@ -7,7 +7,7 @@
 
 namespace switchyard::host {
 
-ConnectionAccount account_of(const Instance& generation) {
+Account account_of(const Instance& generation) {
   const auto& services = generation.services();
   return {.taken = services.taken, .failed = services.errors};
 }
@@ -34,7 +34,7 @@ void Canary::begin(const SwapSurroundings& around) {
   around.switch_routes();
 }
 
-ConnectionAccount Canary::control() const {
+Account Canary::control() const {
   auto account = account_of(plugin_.serving()).since(before_);
   account.taken += open_;
   return account;

@@ -15,7 +15,7 @@ class Generations;
 class Instance;
 
 /// What has become of the connections of `generation` since it began.
-[[nodiscard]] ConnectionAccount account_of(const Instance& generation);
+[[nodiscard]] Account account_of(const Instance& generation);
 
 /// The candidate of a plugin with a share of the new connections. Leases and registrations stay
 /// with the generation that serves.
@@ -34,7 +34,7 @@ public:
 
   /// What the candidate is compared with: the connections that the generation which serves has had
   /// since begin(), those that were open then among them, for they can fail too.
-  [[nodiscard]] ConnectionAccount control() const;
+  [[nodiscard]] Account control() const;
 
   /// Adds what the two have taken and failed since begin() to a line of the swap's reply.
   void describe(boost::json::object& line) const;
@@ -42,8 +42,8 @@ public:
 private:
   Generations& plugin_;
   const CanaryTerms terms_;
-  ConnectionAccount before_; ///< of the generation that serves, at begin()
-  std::uint64_t open_ = 0;   ///< the same
+  Account before_;         ///< of the generation that serves, at begin()
+  std::uint64_t open_ = 0; ///< the same
 };
 
 } // namespace switchyard::host

@@ -3,8 +3,8 @@
 namespace switchyard::host {
 
 bool fails_too_often(
-    const ConnectionAccount& fresh,
-    const ConnectionAccount& before,
+    const Account& fresh,
+    const Account& before,
     std::uint32_t errors,
     std::uint64_t least) noexcept {
   if (fresh.taken < least || fresh.failed * 100 <= errors * fresh.taken) return false;

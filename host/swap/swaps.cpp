@@ -185,7 +185,7 @@ private:
   std::optional<Canary> canary_;
   Clock::duration::rep reported_ = 0; ///< parts of its time
   Clock::time_point watched_;         ///< when the canary began, or the flip
-  ConnectionAccount as_canary_;       ///< what the window does not judge again
+  Account as_canary_;                 ///< what the window does not judge again
   std::chrono::microseconds flip_time_{0};
   bool on_trial_ = false;             ///< in the records
   bool has_window_ = false;           ///< else it is recorded as committed from the flip on

@@ -8,8 +8,8 @@ namespace {
 TEST(SwapJudgement, ComparesWithTheLimitAndWithTheGenerationBefore) {
   const struct {
     const char* what;
-    ConnectionAccount fresh;
-    ConnectionAccount before;
+    Account fresh;
+    Account before;
     std::uint32_t errors;
     bool fails;
   } cases[] = {
