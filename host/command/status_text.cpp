@@ -219,9 +219,11 @@ std::string plugin_text(const json::object& plugin) {
         "sha256",
         "protocols",
         "connections",
-        "errors"}) {
+        "errors",
+        "calls"}) {
     add(key, field(plugin, key));
   }
+  add("failed calls", field(plugin, "failed_calls"));
   if (const auto other = field(plugin, "library_sha256"); !other.empty())
     add("new file", "the library has sha256 " + other + " now: a swap to it brings that in");
   add("not well", field(plugin, "unwell"));

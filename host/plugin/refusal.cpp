@@ -280,8 +280,7 @@ constexpr std::array kSentences{
     Sentence{ProcessEnded, "the process of generation {} had ended {} after {}: {}"},
     Sentence{
         TooManyErrors,
-        "generation {} failed {} of its {} connections within {} of {}, and swap.errors is {} in a "
-        "hundred"},
+        "generation {} failed {} of its {} within {} of {}, and swap.errors is {} in a hundred"},
     Sentence{NotRestarted, "plugin {}, which is restarted with it, was not: {}"},
     Sentence{NotRestartable, "is not swapped, for its users are restarted with it: {}"},
     Sentence{

@@ -66,6 +66,10 @@ json::object describe_generation(const Instance& generation) {
     const auto& services = generation.services();
     object["connections"] = services.connections.load(std::memory_order_relaxed);
     object["errors"] = services.errors.load(std::memory_order_relaxed);
+    if (const auto calls = services.calls(); calls.taken != 0) {
+      object["calls"] = calls.taken;
+      object["failed_calls"] = calls.failed;
+    }
   }
   if (generation.state() == PluginState::Draining) {
     const auto left = ends_first(generation, generation.services().shared.interfaces);
@@ -78,7 +82,7 @@ json::object describe(const Generations& plugin) {
   auto object = describe(plugin.serving());
   json::array generations;
   plugin.each([&](const Instance& each) { generations.emplace_back(describe_generation(each)); });
-  for (const auto* key : {"connections", "errors"}) {
+  for (const auto* key : {"connections", "errors", "calls", "failed_calls"}) {
     const auto& serving = generations.front().get_object();
     if (serving.contains(key)) object[key] = serving.at(key);
   }

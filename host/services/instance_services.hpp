@@ -61,6 +61,9 @@ struct InstanceServices {
 
   void connection_closed() noexcept { ended(connections); }
 
+  /// Of what it has registered with other plugins. Any thread.
+  [[nodiscard]] Account calls() const { return shared.journal.account(this); }
+
   /// Counts one of the below less. The services may be gone when it returns. Any thread.
   void ended(std::atomic<std::uint64_t>& counter) noexcept { shared.ends.give_back(counter); }
 

@@ -20,6 +20,8 @@ struct sy_registration {
   std::vector<std::byte> entry;
   std::vector<const void*> bound{}; ///< the providers that have it; two while one is replaced
   std::atomic<std::size_t> calls{0};
+  std::atomic<std::uint64_t> served{0};
+  std::atomic<std::uint64_t> failed{0};
   std::atomic<bool> leaving{false};
 
   void give_back() noexcept { quiescence.give_back(calls); }
@@ -450,6 +452,16 @@ std::size_t Journal::running(const void* owner) const {
   return calls;
 }
 
+Account Journal::account(const void* owner) const {
+  Account calls;
+  for (const auto& each : state_->select([&](const auto& r) { return r.owner == owner; })) {
+    const auto failed = each->failed.load();
+    calls.taken += each->served + failed;
+    calls.failed += failed;
+  }
+  return calls;
+}
+
 sy_status Journal::enter(sy_registration* registration) noexcept {
   registration->calls.fetch_add(1);
   if (registration->leaving) {
@@ -494,6 +506,11 @@ const sy_journal& journal_table() noexcept {
           },
       .enter = Journal::enter,
       .leave = Journal::leave,
+      .answered =
+          [](sy_registration* registration, std::uint32_t failed) noexcept {
+            (failed != 0 ? registration->failed : registration->served)
+                .fetch_add(1, std::memory_order_relaxed);
+          },
   };
   return kTable;
 }

@@ -2,6 +2,8 @@
 
 #include <switchyard/journal.h>
 
+#include <host/services/account.hpp>
+
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -108,6 +110,10 @@ public:
   /// How many calls run through registrations of `owner`, those that were removed at the limit
   /// among them. Any thread.
   [[nodiscard]] std::size_t running(const void* owner) const;
+
+  /// What providers have said of the calls through the registrations that `owner` has now. Any
+  /// thread.
+  [[nodiscard]] Account account(const void* owner) const;
 
   [[nodiscard]] static sy_status enter(sy_registration* registration) noexcept;
   static void leave(sy_registration* registration) noexcept;

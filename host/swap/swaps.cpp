@@ -392,7 +392,8 @@ void Swaps::Swap::look(bool last) {
   verdict_ = std::move(verdict);
 }
 
-/// Whether the new one is well, by what it says and by what becomes of its loops and connections.
+/// Whether the new one is well, by what it says and by what becomes of its loops, connections and
+/// calls.
 OrRefusal<void> Swaps::Swap::judge(bool last) {
   auto& fresh = in_canary() ? *plugin_.candidate() : plugin_.serving();
   const auto number = std::to_string(generation_);
@@ -407,20 +408,28 @@ OrRefusal<void> Swaps::Swap::judge(bool last) {
   }
   if (const auto stuck = swaps_.around.blocked_by(fresh))
     return refuse(NotWell, plugin_.name(), {number, time, event, *stuck});
-  const auto account = account_of(fresh).since(as_canary_);
-  const auto before = in_canary() ? canary_->control() : account_of(*plugin_.warm());
   const auto limit = swaps_.around.config.swap.errors;
+  const auto too_many = [&](const Account& account, const char* what) {
+    return refuse(
+        TooManyErrors,
+        plugin_.name(),
+        {number,
+         std::to_string(account.failed),
+         std::to_string(account.taken) + ' ' + what,
+         time,
+         event,
+         std::to_string(limit)});
+  };
+  const auto connections = account_of(fresh).since(as_canary_);
+  const auto before = in_canary() ? canary_->control() : account_of(*plugin_.warm());
   // To refuse a canary costs nothing: at its end it is judged by however few it has had.
-  if (!fails_too_often(account, before, limit, in_canary() && last ? 1 : kJudgedFrom)) return {};
-  return refuse(
-      TooManyErrors,
-      plugin_.name(),
-      {number,
-       std::to_string(account.failed),
-       std::to_string(account.taken),
-       time,
-       event,
-       std::to_string(limit)});
+  if (fails_too_often(connections, before, limit, in_canary() && last ? 1 : kJudgedFrom))
+    return too_many(connections, "connections");
+  if (in_canary()) return {}; // its registrations are kept aside
+  const auto calls = fresh.services().calls();
+  if (fails_too_often(calls, plugin_.warm()->services().calls(), limit))
+    return too_many(calls, "calls");
+  return {};
 }
 
 /// A candidate that has had clients drains; any other is ended at once.

@@ -68,6 +68,13 @@ void add_legal(
   }
 }
 
+/// Not UNKNOWN, with which services in the manner of Go's refuse any request.
+bool is_fault_of_service(const sy_grpc_status& status) noexcept {
+  if (status.code == SY_GRPC_INTERNAL)
+    return switchyard::view(status.message) != SY_GRPC_NOT_DECODED;
+  return status.code == SY_GRPC_UNAVAILABLE || status.code == SY_GRPC_DATA_LOSS;
+}
+
 grpc_op operation(grpc_op_type type) noexcept {
   grpc_op made{};
   made.op = type;
@@ -319,6 +326,7 @@ void Call::has_written(bool ok) {
   auto* const context = sent_context_;
   response_.reset();
   if ((facts_ & kAsked) != 0) facts_.fetch_or(kTakes);
+  if (!ok) facts_.fetch_or(kBroken);
   release(kSending);
   if (sent != nullptr) sent(context, ok ? SY_OK : SY_CANCELLED);
 }
@@ -392,6 +400,7 @@ bool Call::inflate_within(Message& message, std::size_t limit) {
 /// The message that has come cannot be taken.
 void Call::refuse(grpc_status_code code, const std::string& why) {
   if (!receives_stream()) return fail(code, why.c_str());
+  facts_.fetch_or(kBroken);
   grpc_call_cancel_with_status(incoming_.call(), code, why.c_str(), nullptr);
   auto* const received = received_;
   auto* const context = received_context_;
@@ -428,6 +437,7 @@ void Call::has_read_all(bool ok) {
 }
 
 void Call::finish(const sy_grpc_status& status, sy_bytes message, sy_grpc_metadata trailers) {
+  method_.answered(is_fault_of_service(status) && (facts_ & (kAsked | kCancelled | kBroken)) == 0);
   if (status.code != SY_GRPC_OK) {
     const auto known = status.code <= SY_GRPC_UNAUTHENTICATED;
     end_.code = known ? static_cast<grpc_status_code>(status.code) : GRPC_STATUS_UNKNOWN;

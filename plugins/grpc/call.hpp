@@ -59,6 +59,7 @@ private:
     kCancelled = 256, ///< gRPC has given the call up
     kFinished = 512,  ///< finish() was called
     kTakes = 1024,    ///< a send has completed since cut_if_stuck() has looked
+    kBroken = 2048,   ///< the service has heard SY_CANCELLED, perhaps before gRPC says so
     kOver = kFinished | kCancelled,
     kReceives = 1U << 16, ///< one for each thread that is inside of receive()
     kHoldsEnd = kCalling | kSending | kAsking | ~(kReceives - 1),

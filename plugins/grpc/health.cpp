@@ -38,8 +38,6 @@ void finish(sy_grpc_call* call, sy_grpc_code code, std::string_view text, sy_byt
   call->api->finish(call, &status, message, {});
 }
 
-constexpr std::string_view kNotDecoded = "the request cannot be decoded";
-
 } // namespace
 
 int Health::state_of(std::string_view service, std::uint32_t where) const {
@@ -56,7 +54,7 @@ int Health::state_of(std::string_view service, std::uint32_t where) const {
 void Health::check(void* context, sy_grpc_call* call, sy_bytes message) {
   auto& self = *static_cast<Health*>(context);
   const auto service = service_in(message);
-  if (!service) return finish(call, SY_GRPC_INTERNAL, kNotDecoded);
+  if (!service) return finish(call, SY_GRPC_INTERNAL, SY_GRPC_NOT_DECODED);
   int state = 0;
   {
     const std::lock_guard lock{self.mutex_};
@@ -72,7 +70,7 @@ void Health::check(void* context, sy_grpc_call* call, sy_bytes message) {
 void Health::watch(void* context, sy_grpc_call* call, sy_bytes message) {
   auto& self = *static_cast<Health*>(context);
   auto service = service_in(message);
-  if (!service) return finish(call, SY_GRPC_INTERNAL, kNotDecoded);
+  if (!service) return finish(call, SY_GRPC_INTERNAL, SY_GRPC_NOT_DECODED);
   const auto where = where_of(call);
   const std::lock_guard lock{self.mutex_};
   auto& watch = self.watches_.emplace_back(Watch{self, call, where, std::move(*service)});

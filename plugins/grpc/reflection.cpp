@@ -183,7 +183,7 @@ private:
     if (status == SY_CLOSED) return self.finish(SY_GRPC_OK, {});
     if (status != SY_OK) return self.finish(SY_GRPC_CANCELLED, {});
     const auto answer = self.reflection_.answer(message, self.where_);
-    if (!answer) return self.finish(SY_GRPC_INTERNAL, "the request cannot be decoded");
+    if (!answer) return self.finish(SY_GRPC_INTERNAL, SY_GRPC_NOT_DECODED);
     const sy_bytes bytes{answer->data(), answer->size()};
     if (self.call_->api->send(self.call_, bytes, &Conversation::sent, context) != SY_OK) {
       self.finish(SY_GRPC_CANCELLED, {});

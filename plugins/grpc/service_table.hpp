@@ -49,6 +49,8 @@ public:
     if (service_.cancel != nullptr) service_.cancel(service_.context, call);
   }
 
+  void answered(bool failed) const noexcept { visit_.answered(failed); }
+
   void ended(sy_grpc_call* call) const {
     if (service_.ended != nullptr) service_.ended(service_.context, call);
   }

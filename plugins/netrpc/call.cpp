@@ -85,6 +85,8 @@ void Call::orphan(std::shared_ptr<Orphans> orphans) {
 }
 
 void Call::answer(Verdict verdict, sy_bytes content) {
+  // An error text is an answer like any. Who was asked to end may well drop the call.
+  endpoint_.answered(verdict == Verdict::Drop && !needs_no_cancel_);
   if (loop_.is_current() && loop_.calling == this) {
     loop_.calling = nullptr;
     conversation_->answer(seq_, running_method_, {verdict, content});

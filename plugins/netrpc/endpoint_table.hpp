@@ -35,6 +35,8 @@ public:
     return visit_.registration();
   }
 
+  void answered(bool failed) const noexcept { visit_.answered(failed); }
+
   /// Tells that the answer is wanted soon.
   void cancel(sy_netrpc_call* call) const {
     if (entry_.cancel != nullptr) entry_.cancel(entry_.context, call);

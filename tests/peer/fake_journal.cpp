@@ -12,7 +12,7 @@ struct sy_registration {
 namespace switchyard::peer {
 
 FakeJournal::FakeJournal() noexcept : table_{} {
-  table_.struct_size = sizeof table_;
+  table_.struct_size = offsetof(sy_journal, answered); // as a host of before that
   table_.enter = [](sy_registration* registration) -> sy_status {
     if (registration->leaving) return SY_REVOKED;
     ++*registration->held;

@@ -156,7 +156,8 @@ FROZEN(sy_journal, add, 8);
 FROZEN(sy_journal, remove, 16);
 FROZEN(sy_journal, enter, 24);
 FROZEN(sy_journal, leave, 32);
-SIZE(sy_journal, 40);
+FROZEN(sy_journal, answered, 40);
+SIZE(sy_journal, 48);
 
 FROZEN(sy_plugin, magic, 0);
 FROZEN(sy_plugin, struct_size, 4);

@@ -90,6 +90,7 @@ PINNED(
 PINNED(FIELD(sy_journal, remove), void (*)(sy_registration*));
 PINNED(FIELD(sy_journal, enter), sy_status (*)(sy_registration*));
 PINNED(FIELD(sy_journal, leave), void (*)(sy_registration*));
+PINNED(FIELD(sy_journal, answered), void (*)(sy_registration*, uint32_t));
 PINNED(FIELD(sy_plugin, check_config), sy_status (*)(sy_string, sy_error*));
 PINNED(FIELD(sy_plugin, init), sy_status (*)(const sy_host*, sy_string, sy_instance**, sy_error*));
 PINNED(FIELD(sy_plugin, start), sy_status (*)(sy_instance*, sy_error*));

@@ -61,6 +61,7 @@ struct Registered {
       },
       [](sy_registration*) { key.clear(); },
       nullptr,
+      nullptr,
       nullptr};
 
   static const sy_grpc_method& method(std::string_view name) {

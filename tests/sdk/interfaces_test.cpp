@@ -116,6 +116,7 @@ struct Registered {
       },
       [](sy_registration*) { key.clear(); },
       nullptr,
+      nullptr,
       nullptr};
 };
 

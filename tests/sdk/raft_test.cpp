@@ -35,6 +35,7 @@ const sy_journal kJournal{
     },
     [](sy_registration*) { ++removed; },
     nullptr,
+    nullptr,
     nullptr};
 
 std::string text(std::span<const std::byte> bytes) {

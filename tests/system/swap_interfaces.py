@@ -27,7 +27,7 @@ class Interfaces(unittest.TestCase):
     def setUpClass(cls):
         cls.scratch = tempfile.TemporaryDirectory(prefix="sy-interfaces-")
         cls.directory = pathlib.Path(cls.scratch.name)
-        for file in (PLUGINS / "netrpc.so", VERSIONS / "netrpc_next.so", VERSIONS / "answerer.so", PLUGINS / "grpc.so", ECHO):
+        for file in (PLUGINS / "netrpc.so", VERSIONS / "netrpc_next.so", VERSIONS / "answerer.so", VERSIONS / "answerer_drops.so", PLUGINS / "grpc.so", ECHO):
             shutil.copy(file, cls.directory)
             (cls.directory / file.name).chmod(0o755)
 
@@ -75,6 +75,42 @@ class Interfaces(unittest.TestCase):
             self.assertEqual(wire.read_exactly(connection, len(wire.response(1, "Answer.Later"))), wire.response(1, "Answer.Later"))
             self.alone(server, "answerer")
             wire.call(connection, wire.request(2, "Answer.Now"), wire.response(2, "Answer.Now"))
+
+    def is_taken_back(self, server, name, why):
+        self.assertTrue(settles(lambda: why in command("plugin", "why", name, "--socket", server.socket)))
+        self.assertEqual(self.plugin(server, name)["generation"], 1)
+
+    def test_a_version_that_drops_its_calls_is_taken_back(self):
+        with Server(
+            swap={"window": "10m"},
+            plugins={name: {"library": self.directory / f"{name}.so"} for name in ("netrpc", "answerer")},
+        ) as server:
+            self.swap(server, "answerer", "answerer_drops.so")
+            for _ in range(10):
+                with wire.dial(server.address) as connection:
+                    wire.send(connection, bytes([wire.RPC]) + wire.request(1, "Answer.Now"))
+                    self.assertEqual(wire.read_to_end(connection), b"")
+            self.is_taken_back(server, "answerer", "generation 2 failed 10 of its 10 calls within")
+            with wire.dial(server.address) as connection:
+                wire.call(connection, wire.request(1, "Answer.Now"), wire.response(1, "Answer.Now"), bytes([wire.RPC]))
+
+    def test_a_service_is_taken_back_for_its_own_faults_alone(self):
+        import grpc
+        from echo_client import STEP, Echo, request
+
+        with Server(
+            swap={"window": "10m"},
+            listeners=[{"name": "grpc", "address": "127.0.0.1:0", "protocol": "grpc.external"}],
+            plugins={name: {"library": self.directory / f"{name}.so"} for name in ("grpc", "grpc_echo")},
+        ) as server, Echo("%s:%d" % server.address) as echo:
+            self.swap(server, "grpc_echo", "grpc_echo.so")
+            of_code = {code.name: request(code=code.value[0]) for code in grpc.StatusCode}
+            for message in [b"\xff", of_code["UNKNOWN"], of_code["INVALID_ARGUMENT"], of_code["NOT_FOUND"]] * 5:
+                self.assertRaises(grpc.RpcError, echo.mirror, message, timeout=STEP)
+            self.assertRegex(command("plugin", "why", "grpc_echo", "--socket", server.socket), r"calls +20\n +failed calls 0\n")
+            for name in "INTERNAL", "UNAVAILABLE", "DATA_LOSS":
+                self.assertRaises(grpc.RpcError, echo.mirror, of_code[name], timeout=STEP)
+            self.is_taken_back(server, "grpc_echo", "generation 2 failed 3 of its 23 calls within")
 
     def test_grpc_and_its_echo(self):
         with Server(

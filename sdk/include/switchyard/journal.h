@@ -89,6 +89,11 @@ typedef struct sy_journal {
 
   /* [any thread] */
   void (*leave)(sy_registration* registration);
+
+  /* For the provider, between enter and leave: the registrant has answered a client's call.
+   * `failed`: by a fault of its own, not of the request; a new generation with too many of those is
+   * taken back. Look with SY_HAS. [any thread] */
+  void (*answered)(sy_registration* registration, uint32_t failed);
 } sy_journal;
 
 #ifdef __cplusplus

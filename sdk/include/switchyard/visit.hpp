@@ -1,6 +1,7 @@
 #pragma once
 
 #include <switchyard/journal.h>
+#include <switchyard/version.h>
 
 #include <utility>
 
@@ -38,6 +39,12 @@ public:
 
   /// Whose it is; null: the provider's own.
   [[nodiscard]] const sy_registration* registration() const noexcept { return registration_; }
+
+  /// As sy_journal.answered.
+  void answered(bool failed) const noexcept {
+    if (registration_ != nullptr && SY_HAS(journal_, sy_journal, answered))
+      journal_->answered(registration_, failed ? 1 : 0);
+  }
 
 private:
   const sy_journal* journal_ = nullptr;

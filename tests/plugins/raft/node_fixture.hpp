@@ -49,7 +49,8 @@ public:
           ++book(of).visits;
           return SY_OK;
         },
-        [](sy_registration* of) { --book(of).visits; }};
+        [](sy_registration* of) { --book(of).visits; },
+        nullptr};
     sy_raft_machine entry{};
     entry.struct_size = sizeof entry;
     entry.flags = persistent ? SY_RAFT_PERSISTENT : 0;

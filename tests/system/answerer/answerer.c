@@ -27,12 +27,15 @@ static void reply(sy_netrpc_call* call) {
 }
 
 static void answer_now(void* context, sy_netrpc_call* call, sy_bytes body) {
-  (void)context, (void)body;
+  (void)context, (void)call, (void)body;
 #if defined(HANGS)
   for (;;)
     pause();
-#endif
+#elif defined(DROPS)
+  call->api->drop(call);
+#else
   reply(call);
+#endif
 }
 
 static void answer_later(void* context, sy_netrpc_call* call, sy_bytes body) {

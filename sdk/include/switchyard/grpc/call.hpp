@@ -159,7 +159,7 @@ private:
         call_, &borrowed, detail::bytes_of(message), detail::BorrowedMetadata{trailers_}.get());
   }
 
-  static constexpr const char* kNotDecoded = "the request cannot be decoded";
+  static constexpr const char* kNotDecoded = SY_GRPC_NOT_DECODED;
   static constexpr const char* kNotEncoded = "the answer cannot be encoded";
   static constexpr const char* kFailed = "the service failed";
 

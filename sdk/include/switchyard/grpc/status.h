@@ -28,6 +28,10 @@ typedef uint32_t sy_grpc_code;
 #define SY_GRPC_DATA_LOSS 15u
 #define SY_GRPC_UNAUTHENTICATED 16u
 
+/* gRPC wants SY_GRPC_INTERNAL for a request that does not decode. With this message it is not held
+ * against the service: else any client could have a new version taken back. */
+#define SY_GRPC_NOT_DECODED "the request cannot be decoded"
+
 typedef struct sy_grpc_status {
   uint32_t struct_size;
   sy_grpc_code code;

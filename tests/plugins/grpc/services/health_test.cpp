@@ -74,7 +74,8 @@ protected:
         ++inside;
         return SY_OK;
       },
-      [](sy_registration*) { --inside; }};
+      [](sy_registration*) { --inside; },
+      nullptr};
 
   sy_registration* const registration = reinterpret_cast<sy_registration*>(&inside);
   ServiceTable table{kJournal};
@@ -169,7 +170,8 @@ TEST(GrpcMessage, IsWhatProtocMakes) {
 }
 
 TEST(StandardServices, AreTheFirstInTheTable) {
-  static constexpr sy_journal kNobody{sizeof kNobody, 0, nullptr, nullptr, nullptr, nullptr};
+  static constexpr sy_journal kNobody{
+      sizeof kNobody, 0, nullptr, nullptr, nullptr, nullptr, nullptr};
   ServiceTable table{kNobody};
   const StandardServices services{table, SY_GRPC_ON_EXTERNAL};
   EXPECT_EQ(table.presence(kHealth, SY_GRPC_ON_INTERNAL), Presence::Here);
