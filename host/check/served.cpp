@@ -331,6 +331,14 @@ std::string Served::failed_drain() const {
   return found.empty() ? "" : "drain() " + found.front();
 }
 
+std::vector<std::string> Served::failed_stops() const {
+  return behind(log(), "plugin." + std::string{kUnderTrial} + ": stop(): ");
+}
+
+std::vector<std::string> Served::left_to_process() const {
+  return behind(log(), "plugin." + std::string{kUnderTrial} + ": ends with its process: ");
+}
+
 std::string Served::crash_site() const {
   // The line is that of crash/crash_box.cpp.
   static const std::regex kSite{

@@ -112,6 +112,11 @@ public:
   /// How a drain() of it has failed, in the host's words; empty when none has.
   [[nodiscard]] std::string failed_drain() const;
 
+  /// What its stop() has failed with, or left behind, in a process of its own. In the server's that
+  /// is among retained().
+  [[nodiscard]] std::vector<std::string> failed_stops() const;
+  [[nodiscard]] std::vector<std::string> left_to_process() const;
+
   /// Where the crash box has seen a crash, and what was printed right before it, as a clause; empty
   /// when it has seen none.
   [[nodiscard]] std::string crash_site() const;

@@ -125,6 +125,10 @@ void judge_end(
   judge_process(served, when, result);
   judge_retained(served, plugin, result);
   judge_forgotten(served, result);
+  if (const auto failed = served.failed_stops(); !failed.empty())
+    result.find(when + ", stop() failed, and destroy() was not called: " + failed.front());
+  if (const auto left = served.left_to_process(); !left.empty())
+    result.notes.push_back("only the end of its process has ended " + left.front());
   if (const auto failed = served.failed_drain(); !failed.empty())
     result.find(
         when + ", " + failed +

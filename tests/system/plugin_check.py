@@ -155,6 +155,10 @@ class BadPlugins(unittest.TestCase):
         (finding,) = findings(report)["life"]
         self.assertRegex(finding, FAULTS["keeps_ticking"][1])
 
+    def test_a_stop_that_fails_is_found_in_a_process_of_its_own_too(self):
+        _, report = check(FAULTY / "faulty_fails_to_stop.so", "--quick", "--isolated")
+        self.assertRegex(findings(report)["life"][0], r"stop\(\) failed, .*the table is busy")
+
     def test_memory_is_found_in_a_process_of_its_own_too(self):
         _, report = check(FAULTY / "faulty_leaves_memory_each.so", "--quick", "--isolated")
         self.assertRegex(findings(report)["connections"][0], FAULTS["leaves_memory_each"][1])

@@ -206,6 +206,9 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
 #if defined(HANGS_IN_STOP)
   for (;;)
     pause();
+#elif defined(FAILS_TO_STOP)
+  strcpy(error->text, "the table is busy");
+  if (instance != NULL) return error->code = SY_INTERNAL;
 #elif defined(EXITS_IN_STOP)
   _Exit(0);
 #elif defined(KEEPS_A_TABLE)
