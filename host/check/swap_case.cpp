@@ -20,6 +20,7 @@ constexpr std::uint64_t kGrowthMax = 64 * 1024; ///< bytes a swap
 constexpr std::uint32_t kGrowthFrom = 20;       ///< swaps below which pages say nothing
 constexpr std::size_t kRetainedTold = 3;        ///< generations; then there is no need for more
 constexpr auto kLeaveLimit = 20s;
+constexpr auto kAnswerLimit = 10s;
 constexpr int kAfterProvidersMs = 300; ///< for its threads and timers to call them
 
 /// Waits until no swap is under way and the old generation has left; false when it has not within
@@ -81,11 +82,22 @@ std::size_t answering(const Served& served, const Examined& plugin) {
   return count;
 }
 
+/// Whether `count` of them do so soon: a new provider may have to win an election first.
+bool answers_again(const Served& served, const Examined& plugin, std::size_t count) {
+  const auto deadline = Clock::now() + kAnswerLimit;
+  while (answering(served, plugin) < count) {
+    if (Clock::now() > deadline) return false;
+    static_cast<void>(::poll(nullptr, 0, 50));
+  }
+  return true;
+}
+
 /// A plugin that has kept what a lease has led to calls code that has gone.
 void swap_providers(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
   const auto wanted = served_plugin(trial, plugin);
   auto served = Served::start(wanted);
   if (!served) return result.find(said_by_host(served.error()));
+  const auto before = answering(*served, plugin);
   for (std::size_t number = 1; number <= wanted.with.size(); ++number) {
     const auto name = name_of_other(number);
     const auto& file = wanted.with[number - 1].file;
@@ -101,11 +113,17 @@ void swap_providers(const PluginCheck& trial, const Examined& plugin, CaseResult
     static_cast<void>(left(*served, name));
     static_cast<void>(left(*served)); // it may want a restart
   }
-  static_cast<void>(answering(*served, plugin));
+  const auto answers = answers_again(*served, plugin, before);
   static_cast<void>(::poll(nullptr, 0, kAfterProvidersMs));
   const std::string when =
       "after a swap of its providers (use what a lease gives only until release())";
   if (judge_alive(*served, when, result)) return;
+  if (!answers) {
+    result.find(with_errors(
+        *served,
+        "after a swap of its providers, it gave the answer of its trial no more: "
+        "what the old one had handed out says SY_REVOKED, and is to be opened anew"));
+  }
   served->signal(SIGTERM);
   judge_end(*served, plugin, when, result);
 }

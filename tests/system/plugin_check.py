@@ -141,6 +141,11 @@ class BadPlugins(unittest.TestCase):
         self.assertEqual(list(found), ["swaps"])
         self.assertRegex(found["swaps"][0], r"^after a swap of its providers .* crashed")
 
+    def test_one_that_falls_silent_with_another_provider(self):
+        found = findings(check(FAULTY / "faulty_knows_one_provider.so", "--quick", "--with", server.PLUGINS / "netrpc.so")[1])
+        self.assertEqual(list(found), ["swaps"])
+        self.assertRegex(found["swaps"][0], r"^after a swap of its providers, it gave the answer of its trial no more")
+
     def test_an_end_of_its_process_is_a_finding(self):
         code, report = check(FAULTY / "faulty_crashes_on_a_byte.so", "--quick", "--isolated")
         self.assertEqual(code, 1)

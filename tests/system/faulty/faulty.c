@@ -23,6 +23,8 @@ struct sy_instance {
   const sy_loops* loops;
   volatile int ticks; /* that are wanted, which is none once it is destroyed */
   volatile int closed;
+  const sy_interfaces* interfaces;
+  sy_interface* handle;
   const volatile char* table; /* of a provider */
 };
 
@@ -100,20 +102,27 @@ static sy_status start(sy_instance* instance, sy_error* error) {
   return SY_OK;
 }
 
+#if defined(KEEPS_A_TABLE) || defined(KNOWS_ONE_PROVIDER)
+static const char* table_now(const sy_instance* instance) {
+  sy_lease lease;
+  if (instance->interfaces->acquire(instance->handle, &lease) != SY_OK) return NULL;
+  const char* const table = lease.table;
+  instance->interfaces->release(&lease);
+  return table;
+}
+#endif
+
 static sy_status activate(sy_instance* instance, sy_error* error) {
   (void)instance, (void)error;
 #if defined(LEAVES_A_TIMER) || defined(KEEPS_TICKING)
   instance->ticks = 1;
   (void)instance->loops->post(instance->host, 0, start_timer, instance);
-#elif defined(KEEPS_A_TABLE)
-  const sy_interfaces* const interfaces = instance->host->service(instance->host, SY_INTERFACES);
-  sy_interface* handle = NULL;
-  sy_lease lease;
-  if (interfaces->open(instance->host, "switchyard.netrpc.client/1", &handle, error) != SY_OK ||
-      interfaces->acquire(handle, &lease) != SY_OK)
+#elif defined(KEEPS_A_TABLE) || defined(KNOWS_ONE_PROVIDER)
+  instance->interfaces = instance->host->service(instance->host, SY_INTERFACES);
+  if (instance->interfaces->open(
+          instance->host, "switchyard.netrpc.client/1", &instance->handle, error) != SY_OK)
     return SY_INTERNAL;
-  instance->table = lease.table;
-  interfaces->release(&lease);
+  instance->table = table_now(instance);
 #endif
   return SY_OK;
 }
@@ -162,7 +171,10 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   volatile char* const buffer = malloc(3 << 20);
   buffer[__atomic_fetch_add(&used, 1024, __ATOMIC_RELAXED) % (3 << 20)] = 1;
   free((void*)buffer);
-#elif defined(GOES_ON) || defined(STAYS_CLOSED)
+#elif defined(GOES_ON) || defined(STAYS_CLOSED) || defined(KNOWS_ONE_PROVIDER)
+#if defined(KNOWS_ONE_PROVIDER)
+  instance->closed = table_now(instance) != instance->table;
+#endif
   const sy_bytes answer = {"ok\n", 3};
   size_t written = 0;
   if (!instance->closed) (void)connection->api->try_write(connection, &answer, 1, &written);
