@@ -69,6 +69,20 @@ bool swap_once(Served& served, const Examined& plugin, std::uint32_t number, Cas
   return !judge_alive(served, when, result);
 }
 
+void judge_swaps(
+    const ProcessState& before,
+    const ProcessState& after,
+    std::uint32_t counted,
+    CaseResult& result) {
+  if (counted > 0) judge_growth(before, after, counted, "swap", result);
+  if (counted >= kGrowthFrom && after.resident > before.resident &&
+      (after.resident - before.resident) / counted > kGrowthMax)
+    result.find(
+        std::to_string((after.resident - before.resident) / counted / 1024) +
+        " KiB of memory stay behind with each swap: free in destroy() what the instance has "
+        "allocated");
+}
+
 /// How many of its protocols give the answer that the manifest promises.
 std::size_t answering(const Served& served, const Examined& plugin) {
   std::size_t count = 0;
@@ -165,21 +179,12 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   result.did = std::to_string(done) + " swaps";
   if (result.verdict == Verdict::Found) return;
 
-  const auto counted = done - std::min(done, kWarm);
   const auto after = served->settled(before);
-  if (judge_retained(*served, plugin, result)) { // which explains the rest
-    if (result.verdict != Verdict::Found)
-      result.notes.emplace_back(
-          "what else its swaps leave behind was not judged for that; --isolated has them all");
-    return;
+  if (served->retained().empty()) {
+    judge_swaps(before, after, done - std::min(done, kWarm), result);
+  } else {
+    result.notes.emplace_back("growth was not judged: code that stays in memory would explain it");
   }
-  if (counted > 0) judge_growth(before, after, counted, "swap", result);
-  if (counted >= kGrowthFrom && after.resident > before.resident &&
-      (after.resident - before.resident) / counted > kGrowthMax)
-    result.find(
-        std::to_string((after.resident - before.resident) / counted / 1024) +
-        " KiB of memory stay behind with each swap: free in destroy() what the instance has "
-        "allocated");
   served->signal(SIGTERM);
   judge_end(*served, plugin, "after " + std::to_string(done) + " swaps", result);
   if (!trial.with.empty() && result.verdict != Verdict::Found) {

@@ -70,6 +70,27 @@ void judge_forgotten(const Served& served, CaseResult& result) {
     result.find("it " + *left + ": " + remedy("timer"));
 }
 
+/// Finds what has kept generations in memory; for a plugin in Rust whose runtime did it, a note.
+void judge_retained(const Served& served, const Examined& plugin, CaseResult& result) {
+  auto reasons = served.retained();
+  if (reasons.empty()) return;
+  const auto times = reasons.size();
+  const auto excused = [&](const std::string& reason) {
+    return plugin.rust && reason.find("mapped") != reason.npos;
+  };
+  const auto fault = std::ranges::find_if_not(reasons, excused);
+  const auto& reason = fault != reasons.end() ? *fault : reasons.front();
+  std::string sentence = "its code had to stay in memory";
+  if (times > 1) sentence += ' ' + std::to_string(times) + " times";
+  sentence += ": " + said_by_host(reason);
+  if (excused(reason))
+    result.notes.push_back(
+        sentence + ": Rust's standard library has made a thread-local on a thread of the host; a "
+                   "server serves on, and asks for a restart after 16 swaps");
+  else
+    result.find(sentence + ": " + remedy(reason));
+}
+
 } // namespace
 
 std::string absolute(const std::string& file) {
@@ -143,24 +164,6 @@ bool judge_drained(const Served& served, const std::string& when, CaseResult& re
         " although no peer was left: end a connection when its peer has, and call done() of "
         "drain() when none is left");
   return cut.has_value();
-}
-
-bool judge_retained(const Served& served, const Examined& plugin, CaseResult& result) {
-  auto reasons = served.retained();
-  if (reasons.empty()) return false;
-  const auto times = reasons.size();
-  const auto& reason = reasons.front();
-  std::string sentence = "its code had to stay in memory";
-  if (times > 1) sentence += ' ' + std::to_string(times) + " times";
-  sentence += ": " + said_by_host(reason);
-  if (plugin.rust && reason.find("mapped") != reason.npos)
-    result.notes.push_back(
-        sentence + ": Rust's standard library has made a thread-local on a thread of the host; a "
-                   "server serves "
-                   "on, and asks for a restart after 16 swaps");
-  else
-    result.find(sentence + ": " + remedy(reason));
-  return true;
 }
 
 bool judge_alive(Served& served, const std::string& when, CaseResult& result) {

@@ -29,10 +29,6 @@ inline constexpr std::uint64_t kLonelyDrainMs = 10'000;
 /// Finds that a drain had to be cut, of a server that has no peers. True when one was.
 bool judge_drained(const Served& served, const std::string& when, CaseResult& result);
 
-/// Finds what has kept generations in memory; for a plugin in Rust whose runtime did it, a note.
-/// True when there was something.
-bool judge_retained(const Served& served, const Examined& plugin, CaseResult& result);
-
 /// Finds that the server, or the process of an isolated plugin, has ended by itself. True when it
 /// has.
 bool judge_alive(Served& served, const std::string& when, CaseResult& result);
