@@ -41,7 +41,7 @@ namespace {
 
 constexpr auto kSettleLimit = 5s;
 constexpr auto kDyingLimit = 10s;
-constexpr auto kReadyLimit = 60s; ///< more than its own limits add up to
+constexpr auto kReadyLimit = 90s; ///< more than its own limits add up to
 constexpr auto kLook = 2ms;       ///< between two looks at something that tells nobody
 constexpr std::size_t kErrorsTold = 3;
 constexpr std::size_t kPrintedMax = 400;

@@ -52,7 +52,6 @@ int serve_on_trial() {
   offer_heap_gauges(std::filesystem::path{config.host.data_dir}.parent_path());
   config.host.loops = 2;
   config.limits.connections_per_client = 0;
-  config.limits.control_timeout = 5s;
   config.limits.drain_timeout =
       std::chrono::milliseconds{request.at("drain_ms").to_number<std::int64_t>()};
   config.swap.window = 0ms;

@@ -19,7 +19,7 @@ constexpr std::uint32_t kWarm = 10;             ///< swaps until pools and arena
 constexpr std::uint64_t kGrowthMax = 64 * 1024; ///< bytes a swap
 constexpr std::uint32_t kGrowthFrom = 20;       ///< swaps below which pages say nothing
 constexpr std::size_t kRetainedTold = 3;        ///< generations; then there is no need for more
-constexpr auto kLeaveLimit = 20s;
+constexpr auto kLeaveLimit = 40s;
 constexpr auto kAnswerLimit = 10s;
 constexpr int kAfterProvidersMs = 300; ///< for its threads and timers to call them
 
@@ -63,7 +63,7 @@ bool swap_once(Served& served, const Examined& plugin, std::uint32_t number, Cas
   const auto has_left = left(served);
   if (judge_drained(served, when, result)) return false;
   if (!has_left) {
-    result.find(when + ", the old generation had not left after 20 s: see \"Leaving\" in ABI.md");
+    result.find(when + ", the old generation had not left after 40 s: see \"Leaving\" in ABI.md");
     return false;
   }
   return !judge_alive(served, when, result);

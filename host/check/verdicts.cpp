@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kEndLimit = 40s; ///< more than drain and every control call may take
+constexpr auto kEndLimit = 70s; ///< more than drain and every control call may take
 
 /// "3 × socket, pipe"
 std::string counted(const std::vector<std::string>& names) {

@@ -37,7 +37,7 @@ FAULTS = {
     "logs_why_it_closes": ("swaps", r"^in swap 1, the new generation was refused: .*; the log says: plugin.trial: no table$"),
     "stays_closed": ("swaps", r"^after a swap that had failed, the old generation did not serve again: take_over\(\)"),
     "exits_in_stop": ("life", r"it was made to exit before it had stopped$"),
-    "hangs_in_stop": ("life", r"^its code had to stay in memory: .*stop\(\) did not return within 5 s"),
+    "hangs_in_stop": ("life", r"^its code had to stay in memory: .*stop\(\) did not return within 10 s"),
 }  # fmt: skip
 if not server.SOAK:  # limits that pass while everybody waits
     del FAULTS["keeps_connections"], FAULTS["never_drains"]
