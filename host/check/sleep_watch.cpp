@@ -24,6 +24,8 @@ std::string_view waited_for(const std::filesystem::path& thread) {
   case SYS_nanosleep:
   case SYS_clock_nanosleep: return "the end of a sleep";
   case SYS_futex: return "a lock or a condition";
+  case SYS_flock:
+  case SYS_fcntl: return "the lock of a file";
   case SYS_wait4:
   case SYS_waitid: return "another process";
   case SYS_fsync:
@@ -34,7 +36,14 @@ std::string_view waited_for(const std::filesystem::path& thread) {
   case SYS_ppoll:
   case SYS_pselect6:
   case SYS_connect:
+  case SYS_write:
+  case SYS_writev:
+  case SYS_pwrite64:
+  case SYS_sendto:
+  case SYS_sendmsg:
   case SYS_read:
+  case SYS_readv:
+  case SYS_pread64:
   case SYS_recvfrom:
   case SYS_recvmsg: return "a socket, a pipe or a file";
   default: return {};

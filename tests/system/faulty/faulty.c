@@ -166,6 +166,17 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   memset(left, 1, 2048);
 #elif defined(BLOCKS_IN_SERVE) /* as for the answer of a database */
   (void)poll(NULL, 0, 10);
+#elif defined(BLOCKS_IN_SEND)  /* as to a slow syslog */
+  static char much[1 << 16];
+  const struct timeval limit = {0, 10000};
+  const int little = 1;
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) != 0) return SY_INTERNAL;
+  (void)setsockopt(ends[0], SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+  (void)setsockopt(ends[0], SOL_SOCKET, SO_SNDBUF, &little, sizeof little);
+  (void)send(ends[0], much, sizeof much, 0);
+  close(ends[0]);
+  close(ends[1]);
 #elif defined(REUSES_MEMORY)   /* no fault: ever more is resident, and nothing is left */
   static size_t used;
   volatile char* const buffer = malloc(3 << 20);
