@@ -6,6 +6,8 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 
 #include <cstdio>
 #include <utility>
@@ -64,13 +66,22 @@ json::object to_json(const CheckOrder& order, const CheckReport& report) {
       {"cases", std::move(cases)}};
 }
 
+/// A configuration as a server gives it, however it was typed.
+std::string compact(const std::string& config) {
+  return json::serialize(json::parse(config));
+}
+
 ExitCode check_and_tell(const CheckOrder& order) {
   PluginCheck trial{
       .file = order.file,
-      .config = order.config,
+      .config = compact(order.config),
       .with = order.with,
       .seed = order.seed,
       .isolation = order.isolation};
+  for (auto& other : trial.with) {
+    if (const auto at = other.find("={"); at != other.npos)
+      other = other.substr(0, at + 1) + compact(other.substr(at + 1));
+  }
   if (order.quick) {
     trial.swaps = kQuickSwaps;
     trial.connections = kQuickConnections;

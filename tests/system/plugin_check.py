@@ -83,7 +83,7 @@ class GoodPlugins(unittest.TestCase):
     def test_one_that_needs_another(self):
         with tempfile.TemporaryDirectory() as directory:
             raft = {"node": "a", "bootstrap": True, "data_dir": directory}
-            self.passes(server.PLUGINS / "raft_kv.so", "--with", f"{server.PLUGINS / 'raft.so'}={json.dumps(raft)}")
+            self.passes(server.PLUGINS / "raft_kv.so", "--config", "{ }", "--with", f"{server.PLUGINS / 'raft.so'}={json.dumps(raft)}")
 
     def test_nothing_is_written_where_the_author_stands(self):
         with tempfile.TemporaryDirectory() as directory:
