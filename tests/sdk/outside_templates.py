@@ -1,6 +1,7 @@
 """Each template, as a stranger uses it: begun with `switchyard-plugin new` of an installed SDK, built outside of the tree, tested by
 itself, served by the real server, and replaced while a connection is open."""
 
+import contextlib
 import os
 import pathlib
 import signal
@@ -82,6 +83,10 @@ class Templates(unittest.TestCase):
             self.assertEqual(ask(old, b"bob"), b"hello, bob\n")
             with wire.dial(running.address) as new:
                 self.assertEqual(ask(new, b"cid"), b"hello, cid\n")
+                wire.send(new, b"fay\n" + b"x" * 300 + b"\n")  # too long, in two reads that are not
+                self.assertEqual(wire.read_exactly(new, 11), b"hello, fay\n")
+                with contextlib.suppress(ConnectionResetError):
+                    self.assertEqual(new.recv(1), b"")
             states = {g["generation"]: g["state"] for g in running.status()["plugins"][0]["generations"]}
             self.assertEqual(states[2], "serving")
             with wire.dial(running.address) as newcomer, wire.dial(running.address) as silent:

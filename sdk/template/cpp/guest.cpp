@@ -58,7 +58,8 @@ Task<> Guest::talk() {
     } else if (patience_.start(loops_.now() + kPatience)) { // the host has no timer for it
       end(SY_CLOSE_DRAINED);
     } else {
-      const auto read = co_await connection_.read_some(buffer);
+      const auto room = std::span{buffer}.first(kLineMax - said_.size());
+      const auto read = co_await connection_.read_some(room);
       if (read.error && !ending_) reason_ = SY_CLOSE_PEER_GONE;
       if (read.error || read.bytes == 0) break;
       said_.append(reinterpret_cast<const char*>(buffer.data()), read.bytes);
