@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace switchyard::consul {
@@ -140,13 +141,14 @@ private:
 
   Node resolve(Target target, bool for_failover) {
     std::vector<std::string> order;
+    std::set<std::string> seen; // long names may differ only at their ends
     while (may_visit(target)) {
       auto node = "resolver:" + target.id();
       if (nodes_.contains(node)) return node;
       note_protocol(target.service);
       if (!chain_.problem.empty()) return {};
       entries_.spend(order.size());
-      const auto again = std::ranges::find(order, target.id()) != order.end();
+      const auto again = !seen.insert(target.id()).second;
       order.push_back(target.id());
       if (again) return refuse("detected circular resolver redirect: [" + joined(order) + "]");
       static const ServiceResolver kNone;
@@ -225,7 +227,7 @@ private:
   /// Splitters that send requests back to each other.
   void find_circle(const Node& node) {
     entries_.spend(way_.size()); // may be longer than kDepthMax: split() has met its end first
-    const auto on_way = std::ranges::find(way_, node) != way_.end();
+    const auto on_way = !begun_.insert(node).second && !done_.contains(node);
     way_.push_back(node);
     if (on_way) {
       refuse("detected circular reference: [" + joined(way_) + "]");
@@ -251,6 +253,7 @@ private:
   std::size_t work_ = 0;
   std::map<Node, std::vector<Node>, std::less<>> nodes_;
   std::vector<Node> way_;
+  std::set<Node> begun_; ///< on the way, or done
   std::set<Node, std::less<>> done_;
 };
 

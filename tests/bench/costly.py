@@ -20,7 +20,7 @@ import rpc_replay  # first: it says where the others are
 import wire
 from callers import Callers
 from process import settles
-from speaker import Speaker, pack
+from speaker import Inside, Speaker, pack
 
 wire.LIMIT = 300
 HERE = {"Datacenter": "dc1"}
@@ -74,6 +74,15 @@ def checks_of_a_wide_node(_, speaker):
     return lambda: speaker.ask("Catalog.Register", HERE | node | {"Checks": [{"CheckID": "a"}] * 2000})
 
 
+def write_entry(speaker, kind, **entry):
+    speaker.ask("ConfigEntry.Apply", Inside([kind, HERE | {"Op": "upsert", "Entry": {"Kind": kind} | entry}]))
+
+
+def names_that_are_alike(_, speaker):
+    write_entry(speaker, "service-resolver", Name="a" * 400_000)
+    return lambda: write_entry(speaker, "service-defaults", Name="a" * 200_000 + "b")
+
+
 def measure(case):
     with tempfile.TemporaryDirectory(prefix="sy-costly-") as scratch, rpc_replay.ours(scratch) as server:
         with contextlib.closing(Speaker(server.address)) as speaker, contextlib.closing(Speaker(server.address)) as beside:
@@ -95,6 +104,6 @@ def measure(case):
 
 
 if __name__ == "__main__":
-    for each in (low_stream_ids, empty_raft_requests, watched_tree, checks_of_a_wide_node):
+    for each in (low_stream_ids, empty_raft_requests, watched_tree, checks_of_a_wide_node, names_that_are_alike):
         if each.__name__ in sys.argv[1:] or not sys.argv[1:]:
             measure(each)

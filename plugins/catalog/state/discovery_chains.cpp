@@ -85,12 +85,12 @@ std::string protocol_of(const consul::ProxyDefaults* proxies) {
   return std::string{reader.string()};
 }
 
-/// Calls `use` with the entries of a kind in which `name` stands somewhere; with all if it is
-/// empty.
+/// Calls `use` with the entries of a kind in which `name` may stand; with all if it is empty.
 template <class Entry, class Use>
 void with_name(const Reader& reader, std::string_view kind, std::string_view name, Use use) {
+  const auto sought = name.substr(0, 64); // a search may compare all of it at each byte
   reader.scan(config_entries::prefix_of_kind(kind), [&](std::string_view, std::string_view record) {
-    if (record.find(name) == std::string_view::npos) return true;
+    if (record.find(sought) == std::string_view::npos) return true;
     if (const auto entry = read<Entry>(object_of(record))) use(*entry);
     return true;
   });
