@@ -93,6 +93,7 @@ class Agents(unittest.TestCase):
         listeners = [{"Port": port, "Protocol": "tcp", "Services": [{"Name": "w"}]} for port in range(1, 400)]
         self.assertEqual(write("ingress-gateway", Name="g", Listeners=listeners[:3]), "")
         self.assertIn("too long, all together", write("ingress-gateway", Name="g", Listeners=listeners))
+        self.assertIn("more than 16 MiB", write("service-defaults", Name="d", Expose={"Paths": [None] * 300_000}))
         query = {"Name": "a" * 4000, "Service": {"Service": "w"}, "Template": {"Type": "name_prefix_match", "Regexp": "(?:a?){1000}" * 60}}
         self.assertIn("Regexp is too large", self.speaker.call("PreparedQuery.Apply", pack(HERE | {"Op": "create", "Query": query}))[0])
         self.ask("PreparedQuery.Apply", {"Op": "create", "Query": query | {"Name": "a"}})

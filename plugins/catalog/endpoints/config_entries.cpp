@@ -71,6 +71,9 @@ constexpr std::string_view kProxyDefaults = "proxy-defaults";
 constexpr std::string_view kExportedServices = "exported-services";
 constexpr std::string_view kGlobal = "global";
 
+// A nil of a request becomes a whole structure. Far beyond this, that would not be decoded again.
+constexpr std::size_t kEntryMax = 16U << 20;
+
 template <class Entry>
 Entry taken(boost::system::result<Entry> entry) {
   if (!entry) throw Refusal{"codec.decoder: " + entry.error().message()};
@@ -123,11 +126,14 @@ void judge_and_propose(
     Server::Finish finish) {
   if (request.kind == kExportedServices && server.has_consul_servers())
     return call->fail("a server of the cluster is a Consul that does not know " + request.kind);
+  if (request.entry.bytes.size() > kEntryMax)
+    return call->fail("the config entry has more than 16 MiB, with all its fields written out");
   const auto machine = server.machine();
   if (!machine) return server.held_calls().take(call);
   const auto head = consul::decode_config_entry_head(request.entry.bytes);
+  if (!head) return call->fail("codec.decoder: " + head.error().message());
   const auto* entry = request.op.starts_with("delete") ? nullptr : &request.entry;
-  if (head && discovery_chains::is_costly(*machine->snapshot(), request.kind, head->name, entry))
+  if (discovery_chains::is_costly(*machine->snapshot(), request.kind, head->name, entry))
     return call->fail(
         "the discovery chains that this change touches are too long, all together: give "
         "them fewer listeners, routes or datacenters to fail over to");

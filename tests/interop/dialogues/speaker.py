@@ -32,7 +32,8 @@ def pack(value):
         return (b"\xda" + struct.pack(">H", size) if size < 1 << 16 else b"\xdb" + struct.pack(">I", size)) + value
     size = len(value)
     if isinstance(value, list):
-        return (bytes([0x90 | size]) if size < 16 else b"\xdc" + struct.pack(">H", size)) + b"".join(map(pack, value))
+        long = b"\xdc" + struct.pack(">H", size) if size < 1 << 16 else b"\xdd" + struct.pack(">I", size)
+        return (bytes([0x90 | size]) if size < 16 else long) + b"".join(map(pack, value))
     head = bytes([0x80 | size]) if size < 16 else b"\xde" + struct.pack(">H", size)
     return head + b"".join(pack(key) + pack(value[key]) for key in sorted(value))
 
