@@ -126,7 +126,8 @@ Server::Server(const Host& host, Config config)
           raft_,
           leadership_,
           workers_,
-          outstanding_},
+          outstanding_,
+          metrics_},
       held_calls_{host, outstanding_},
       queries_{
           [this]() -> std::shared_ptr<const Snapshot> {
@@ -135,7 +136,8 @@ Server::Server(const Host& host, Config config)
           },
           [this](CallPointer call, bool blocks) { held_calls_.take(std::move(call), blocks); },
           watches_,
-          workers_},
+          workers_,
+          metrics_},
       observers_{host, watches_, workers_, [this]() -> std::optional<std::uint64_t> {
                    const auto machine = this->machine();
                    return machine ? std::optional{machine->applied()} : std::nullopt;
@@ -436,7 +438,9 @@ void Server::expire(const std::string& session) {
   request.op = "destroy";
   request.session.id = session;
   const auto done = [this, session, token = outstanding_.begin()](const RaftOutcome& outcome) {
-    if (outcome.status != SY_OK && leadership_.leader().here) {
+    if (outcome.status == SY_OK) {
+      metrics_.sessions_expired.add();
+    } else if (leadership_.leader().here) {
       session_timers_.restart(session, kAgain);
     }
   };

@@ -13,6 +13,7 @@
 #include <plugins/catalog/interface/observers.hpp>
 #include <plugins/catalog/machine/command.hpp>
 #include <plugins/catalog/machine/machine.hpp>
+#include <plugins/catalog/metrics.hpp>
 #include <plugins/catalog/query/queries.hpp>
 
 #include <atomic>
@@ -130,6 +131,7 @@ private:
 
   const Host host_;
   const Config config_;
+  const Metrics metrics_{host_};
   const RaftConsensus raft_;
   Leadership leadership_{raft_};
   Watches watches_;

@@ -56,6 +56,27 @@ class Catalog(Clustered):
             for method in ("mix", "KVS.List"):
                 self.works(member.client(method, *words))
 
+    def test_it_counts_what_waits_expires_and_finds_no_leader(self):
+        def count(name, *members):
+            return sum(member.server.metrics()[f"switchyard_catalog_{name}"] for member in members)
+
+        both = self.cluster(2, catalog={"session_ttl_min": "1s"})
+        for member in both:
+            until(member.serves, "a leader")
+        self.assertGreater(count("forwarded_total", *both), 0)
+        with wire.dial(both[0].server.address) as connection:
+            index = self.ask(both[0], "KVS.Get", {"Key": "new"})["Index"]
+            wire.send(connection, bytes([wire.RPC]) + wire.request(1, "KVS.Get", pack({"Key": "new", "MinQueryIndex": index})))
+            until(lambda: count("blocking_queries", *both) == 1, "it waits")
+            self.ask(both[0], "KVS.Apply", {"Op": "set", "DirEnt": {"Key": "new"}})
+        until(lambda: count("blocking_queries", *both) == 0, "it has ended")
+        self.ask(both[0], "Catalog.Register", {"Node": "n1", "Address": "127.0.0.1"})
+        self.ask(both[0], "Session.Apply", {"Op": "create", "Session": {"Node": "n1", "TTL": "1s"}})
+        until(lambda: count("sessions_expired_total", *both) == 1, "the session has ended")
+        before = count("no_leader_total", both[0])
+        both[1].kill()
+        until(lambda: not both[0].serves() and count("no_leader_total", both[0]) > before, "a call has found no leader")
+
     def test_it_goes_on_after_each_swap_under_load(self):
         self.works(self.swapped_under_load("catalog"))
 

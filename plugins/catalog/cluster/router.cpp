@@ -66,7 +66,8 @@ Router::Router(
     const RaftConsensus& raft,
     const Leadership& leadership,
     Workers& workers,
-    Outstanding& outstanding)
+    Outstanding& outstanding,
+    const Metrics& metrics)
     : datacenter_{std::move(datacenter)},
       server_name_{std::move(server_name)},
       hold_{hold},
@@ -74,6 +75,7 @@ Router::Router(
       leadership_{leadership},
       workers_{workers},
       outstanding_{outstanding},
+      metrics_{metrics},
       client_{host, SY_NETRPC_CLIENT} {}
 
 bool Router::is_here(const Terms& terms) const {
@@ -108,7 +110,10 @@ std::string Router::other_leader() const {
 
 void Router::again(CallPointer call, Terms terms, Here here) {
   const auto now = Call::Clock::now();
-  if (!holds_ || call->hold(hold_, now) <= now) return call->fail(kNoLeader);
+  if (!holds_ || call->hold(hold_, now) <= now) {
+    metrics_.no_leader.add();
+    return call->fail(kNoLeader);
+  }
   const std::lock_guard lock{held_mutex_};
   held_.emplace_back(
       [this, call = std::move(call), terms = std::move(terms), here = std::move(here)]() mutable {
@@ -158,6 +163,7 @@ void Router::forward(CallPointer call, Terms terms, Here here, const std::string
   if (status != SY_OK) {
     return again(std::move(call), std::move(forward->terms), std::move(forward->here));
   }
+  metrics_.forwarded.add();
   forwarded_[forward->id] = {invocation, forward->terms.read, address};
   static_cast<void>(forward.release());
 }

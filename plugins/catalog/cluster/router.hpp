@@ -7,6 +7,7 @@
 
 #include <plugins/catalog/cluster/leadership.hpp>
 #include <plugins/catalog/cluster/outstanding.hpp>
+#include <plugins/catalog/metrics.hpp>
 #include <plugins/catalog/query/call.hpp>
 
 #include <atomic>
@@ -45,7 +46,8 @@ public:
       const RaftConsensus& raft,
       const Leadership& leadership,
       Workers& workers,
-      Outstanding& outstanding);
+      Outstanding& outstanding,
+      const Metrics& metrics);
 
   /// Whether this server answers such a call now.
   [[nodiscard]] bool is_here(const Terms& terms) const;
@@ -99,6 +101,7 @@ private:
   const Leadership& leadership_;
   Workers& workers_;
   Outstanding& outstanding_;
+  const Metrics& metrics_;
   const InterfaceHandle<sy_netrpc_client> client_;
   std::mutex mutex_;
 

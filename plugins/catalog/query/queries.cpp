@@ -71,6 +71,7 @@ void Queries::begin(
   query->evaluate = std::move(evaluate);
   if (query->above != 0) {
     const std::lock_guard armed{query->mutex}; // its time may be over at once
+    metrics_.blocking_queries.add(1);
     query->replacements = watches_.replacements();
     query->alarm =
         workers_.at(Workers::Clock::now() + limit_of(options), [this, query] { run(query, true); });
@@ -129,6 +130,7 @@ void Queries::finish(Query& query) {
   query.done = true;
   query.lookout = {};
   if (query.above == 0) return;
+  metrics_.blocking_queries.add(-1);
   workers_.cancel(query.alarm);
   const std::lock_guard lock{mutex_};
   // Once it is answered, another call may be where it was.

@@ -2,6 +2,7 @@
 
 #include <switchyard/workers.hpp>
 
+#include <plugins/catalog/metrics.hpp>
 #include <plugins/catalog/query/call.hpp>
 #include <plugins/catalog/query/watches.hpp>
 #include <plugins/catalog/store/store.hpp>
@@ -31,8 +32,12 @@ public:
       const Reader& state, Interest& interest, std::uint64_t above, std::vector<std::byte>& out)>;
 
   /// All outlive this.
-  Queries(State state, Hold hold, Watches& watches, Workers& workers)
-      : state_{std::move(state)}, hold_{std::move(hold)}, watches_{watches}, workers_{workers} {}
+  Queries(State state, Hold hold, Watches& watches, Workers& workers, const Metrics& metrics)
+      : state_{std::move(state)},
+        hold_{std::move(hold)},
+        watches_{watches},
+        workers_{workers},
+        metrics_{metrics} {}
 
   /// Answers `call`, at once or when the index of the answer is above options.min_query_index, or
   /// the time is over. Evaluates on this thread first, or on one of the workers.
@@ -61,6 +66,7 @@ private:
   const Hold hold_;
   Watches& watches_;
   Workers& workers_;
+  const Metrics& metrics_;
   std::mutex mutex_;
   std::unordered_map<const sy_netrpc_call*, QueryPointer> waiting_;
   std::unordered_map<const sy_netrpc_call*, std::weak_ptr<Call>> announced_;
