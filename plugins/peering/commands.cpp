@@ -119,8 +119,9 @@ std::string sentence(const Server& server, const GrpcStatus& status) {
     return "this server leads, but its catalog has not caught up yet: try again (" +
            status.message + ')';
   const auto leader = server.leader();
-  return leader.empty() ? "no server of this cluster leads now"
-                        : "this server does not lead: ask the one at " + leader;
+  const auto where = leader.empty() ? "no server of this cluster leads now"
+                                    : "this server does not lead: ask the one at " + leader;
+  return status.message == Management::kNotLeading ? where : status.message + "; " + where;
 }
 
 /// Carries out the work and tells its end, also when that is an exception.

@@ -16,6 +16,9 @@ namespace switchyard::peering {
 /// carries them out.
 class Management {
 public:
+  /// What run() refuses with: nothing has happened.
+  static constexpr std::string_view kNotLeading = "node is not the leader; ask another one";
+
   /// Both outlive this.
   Management(Server& server, const Sessions& sessions) : server_{server}, sessions_{sessions} {}
 
@@ -47,7 +50,7 @@ public:
   [[nodiscard]] Task<GrpcResult<Reply>>
   run(Task<GrpcResult<Reply>> (Management::*method)(Request) const, Request request) const {
     co_await server_.worker().turn();
-    if (!server_.leads()) co_return server_.refuse("node is not the leader; ask another one");
+    if (!server_.leads()) co_return server_.refuse(kNotLeading);
     co_return co_await (this->*method)(std::move(request));
   }
 
