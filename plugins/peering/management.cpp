@@ -165,7 +165,12 @@ Management::generate_token(messages::GenerateTokenRequest request) const {
         {}};
   if (peering.state() == messages::DELETING) co_return is_deleted(request.peername());
   // Whom the other side has left can be asked again.
-  if (peering.state() == messages::TERMINATED) peering.set_state(messages::PENDING);
+  if (peering.state() == messages::TERMINATED) {
+    peering.set_state(messages::PENDING);
+    // Nobody has dialled with this token. A remote that is all empty would leave the last one.
+    peering.mutable_remote()->set_partition("default");
+    peering.mutable_remote()->clear_datacenter();
+  }
   if (!request.meta().empty()) *peering.mutable_meta() = request.meta();
   peerstream::Token token;
   token.secret = make_uuid();

@@ -13,7 +13,7 @@ import time
 import unittest
 import uuid
 
-from peering_clusters import ACTIVE, FAILING, FOLLOWS, PEERING, SOON, STEP, STREAM, TERMINATED, Cluster, Peered, place, until  # first: it says where the others are
+from peering_clusters import ACTIVE, FAILING, FOLLOWS, PEERING, PENDING, SOON, STEP, STREAM, TERMINATED, Cluster, Peered, place, until  # first: it says where the others are
 import backups
 import grpc
 import wire
@@ -207,6 +207,14 @@ class Peering(Peered):
         until(lambda: there.state("here") == TERMINATED, "it has ended at the other side")
         self.establish(here, there)  # the token is made as soon as what was there has gone
         self.becomes({"web1": ["passing"]}, there, limit=STEP)
+
+    def test_a_new_token_for_a_peer_that_has_left_is_pending(self):
+        here, there = self.sharing()
+        there.ask("PeeringDelete", Name="here")
+        until(lambda: here.state("there") == TERMINATED, "it has ended at the other side")
+        here.ask("GenerateToken", PeerName="there")
+        command("plugin", "swap", "peering", "--socket", here.members[0].server.socket)
+        self.assertEqual(here.state("there"), PENDING)
 
 
 class Operators(Peered):

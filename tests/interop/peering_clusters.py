@@ -25,7 +25,7 @@ from stage import until
 
 STEP = 60  # seconds any answer may take
 SOON = 2  # seconds until a change here is seen there
-ACTIVE, FAILING, TERMINATED = 3, 4, 6  # states of a peering
+PENDING, ACTIVE, FAILING, TERMINATED = 1, 3, 4, 6  # states of a peering
 CHANGE = {"Datacenter": "dc1", "Token": ""}
 PEERING = "hashicorp.consul.internal.peering"
 STREAM = "hashicorp.consul.internal.peerstream"
