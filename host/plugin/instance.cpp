@@ -216,7 +216,15 @@ struct Instance::State {
     services->phase = ServicePhase::Stopped;
     const auto left = services->leftovers(std::chrono::steady_clock::now() + limit);
     if (!left.empty()) return left + " left";
+    if (!providers_left()) return "a callback from a provider, perhaps into it, does not return";
     return std::nullopt;
+  }
+
+  /// Who has told the end of its last call may still be in it; destroy() may have waited for that.
+  [[nodiscard]] bool providers_left() const {
+    return services->required.empty() ||
+           (services->shared.callbacks.have_returned(std::chrono::steady_clock::now() + limit) &&
+            loops_left());
   }
 
   /// Who tells the end of the last connection may still be in the plugin.

@@ -254,6 +254,10 @@ const sy_interfaces& interfaces_table() noexcept {
       .close = Interfaces::close,
       .acquire = Interfaces::acquire,
       .release = Interfaces::release,
+      .call_back =
+          [](const sy_host* host, sy_callback run, void* context) noexcept {
+            InstanceServices::of(host).shared.callbacks.run(run, context);
+          },
   };
   return kTable;
 }

@@ -4,6 +4,7 @@
 #include <switchyard/loops.h>
 #include <switchyard/succession.h>
 
+#include <host/services/callbacks.hpp>
 #include <host/services/interfaces.hpp>
 #include <host/services/journal.hpp>
 #include <host/services/metrics.hpp>
@@ -30,6 +31,7 @@ struct Services {
   ServerNames* const server_names;
   Metrics metrics;
   Interfaces interfaces;
+  Callbacks callbacks;
   Journal journal;
   Quiescence ends; ///< of what InstanceServices counts
 };

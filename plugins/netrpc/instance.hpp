@@ -86,7 +86,7 @@ private:
 
   const Host host_;
   EndpointTable endpoints_;
-  LocalCalls local_calls_;
+  LocalCalls local_calls_{host_};
   const sy_loops& loops_api_;
   const Config config_;
   const Metrics metrics_;

@@ -1,4 +1,5 @@
 #include <switchyard/bytes.hpp>
+#include <switchyard/interfaces.hpp>
 
 #include <plugins/netrpc/call.hpp>
 #include <plugins/netrpc/local_call.hpp>
@@ -47,7 +48,7 @@ void LocalCall::answer(sy_status status, sy_string error, sy_bytes reply) {
   const Visitors::Inside inside{calls_.answering_};
   const boost::intrusive_ptr<LocalCall> last{this, false};
   state_.fetch_or(kAnswered);
-  done_(context_, status, error, reply);
+  call_back(calls_.host_, [&] { done_(context_, status, error, reply); });
   calls_.answered(*this);
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <switchyard/host.hpp>
 #include <switchyard/netrpc/endpoints.h>
 #include <switchyard/visitors.hpp>
 
@@ -71,6 +72,8 @@ private:
 /// All of them, so that a drain can cancel them and a stop can wait for them. Any thread.
 class LocalCalls {
 public:
+  explicit LocalCalls(const Host& host) noexcept : host_{host} {}
+
   /// SY_NOT_FOUND when there is no such endpoint, SY_CANCELLED once cancel_all() was called.
   [[nodiscard]] sy_status invoke(
       const EndpointTable& endpoints,
@@ -94,6 +97,7 @@ private:
   void answered(LocalCall& call) noexcept;
   void ended() noexcept;
 
+  const Host host_;
   std::mutex mutex_;
   std::condition_variable none_left_;
   boost::intrusive::list<LocalCall> open_; ///< not answered

@@ -58,6 +58,7 @@ sy_status Instance::begin_anew(std::function<void(Node&)> work, sy_raft_done don
   if (quiet_ || draining_) return SY_CANCELLED;
   if (renewing_.exchange(true)) return SY_LIMIT;
   const auto renewal = std::make_shared<Renewal>(
+      host_,
       [this, work = std::move(work)](Node& node) {
         work(node);
         close_inbound(); // answers go in order, and those of the core before never come

@@ -102,6 +102,18 @@ class Catalog(Clustered):
         until(member.serves, "a leader again")
         self.assertEqual((node()["Node"]["Address"], node()["Node"]["Meta"]), (b"10.0.0.1", meta))
 
+    def test_a_consumer_stays_until_the_thread_that_has_told_it_has_left(self):
+        for provider in "raft", "netrpc":
+            with self.subTest(provider):
+                (member,) = self.cluster(1)
+                member.kill()
+                member.plugins["lingerer"] = {"library": VERSIONS / f"lingerer_{provider}.so"}
+                member.start(window="0s")
+                until(member.serves, "a leader")
+                command("plugin", "swap", "lingerer", "--socket", member.server.socket)
+                ended = member.server.wait_for_line(r"plugin.lingerer: (unloaded generation=1|retained.*)")
+                self.assertIn("a callback from a provider", ended[1])
+
     def test_a_version_leaves_although_nothing_is_committed(self):
         with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
             (member,) = self.cluster(1)

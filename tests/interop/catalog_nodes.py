@@ -37,8 +37,8 @@ class Member:
         }
         self.start()
 
-    def start(self):
-        self.server = Server(tls=self.tls, listeners=[{"name": "server", "address": self.at}], plugins=self.plugins, swap={"pause": "10s"})
+    def start(self, **swap):
+        self.server = Server(tls=self.tls, listeners=[{"name": "server", "address": self.at}], plugins=self.plugins, swap={"pause": "10s", **swap})
 
     def kill(self):
         self.server.kill()

@@ -134,7 +134,8 @@ FROZEN(sy_interfaces, open, 8);
 FROZEN(sy_interfaces, close, 16);
 FROZEN(sy_interfaces, acquire, 24);
 FROZEN(sy_interfaces, release, 32);
-SIZE(sy_interfaces, 40);
+FROZEN(sy_interfaces, call_back, 40);
+SIZE(sy_interfaces, 48);
 
 FROZEN(sy_registrar, struct_size, 0);
 FROZEN(sy_registrar, reserved, 4);

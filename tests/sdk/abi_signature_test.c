@@ -75,6 +75,7 @@ PINNED(
 PINNED(FIELD(sy_interfaces, close), void (*)(sy_interface*));
 PINNED(FIELD(sy_interfaces, acquire), sy_status (*)(sy_interface*, sy_lease*));
 PINNED(FIELD(sy_interfaces, release), void (*)(sy_lease*));
+PINNED(FIELD(sy_interfaces, call_back), void (*)(const sy_host*, sy_callback, void*));
 PINNED(
     FIELD(sy_registrar, bind),
     sy_status (*)(void*, sy_registration*, sy_string, const void*, size_t, sy_error*));

@@ -189,7 +189,8 @@ struct Interfaces {
         *lease = {&Provider::kTable, provider, nullptr};
         return SY_OK;
       },
-      [](sy_lease*) {}};
+      [](sy_lease*) {},
+      nullptr};
 };
 
 class GrpcClientTest : public testing::Test {

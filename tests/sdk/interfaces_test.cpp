@@ -49,7 +49,8 @@ struct Provided {
         *lease = {&kClock, &time, nullptr};
         return SY_OK;
       },
-      [](sy_lease*) { --leases; }};
+      [](sy_lease*) { --leases; },
+      nullptr};
 };
 
 TEST(InterfaceHandle, LeasesItsProviderForOneCall) {

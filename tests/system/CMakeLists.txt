@@ -73,6 +73,8 @@ target_compile_definitions(swapped_wrong_answer PRIVATE SAYS="nonsense\\n")
 target_compile_definitions(swapped_unwell PRIVATE UNWELL_AFTER=2)    # it is asked three times before the flip
 target_compile_definitions(swapped_turns_bad PRIVATE UNWELL_AFTER=3)
 
+switchyard_versions(lingerer lingerer lingerer/manifest.json raft netrpc)
+
 # A plugin that registers with netrpc, and one that holds what a second instance cannot: a fault a version.
 switchyard_add_plugin(answerer
   SOURCES answerer/answerer.c MANIFEST answerer/manifest.json LINK switchyard_warnings)

@@ -146,8 +146,7 @@ void Node::let_go() {
     captured_for_.clear();
     work_.notify_all();
   }
-  for (const auto& finished : effects.finished)
-    finished.tell();
+  tell_callers(effects);
   for (auto& thread : threads_)
     thread.join();
   snapshots_.drop();

@@ -324,6 +324,7 @@ private:
   void give_way();
   void tell_leadership(std::unique_lock<std::mutex>& lock);
   void machine_has(std::optional<std::uint64_t> applied, std::uint64_t restored);
+  void tell_callers(const Effects& effects) const;
   void tell_ended(const Effects& effects, std::unique_lock<std::mutex>& lock);
   void restore_received(std::unique_lock<std::mutex>& lock);
   void maybe_take_snapshot(std::unique_lock<std::mutex>& lock);

@@ -1,5 +1,6 @@
 // Calling the state machine.
 #include <switchyard/bytes.hpp>
+#include <switchyard/interfaces.hpp>
 
 #include <plugins/raft/driver/foreign_mark.hpp>
 #include <plugins/raft/driver/node.hpp>
@@ -161,13 +162,20 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   return machine_ == machine && machine_placed_ && !ending_;
 }
 
+void Node::tell_callers(const Effects& effects) const {
+  if (effects.finished.empty()) return;
+  call_back(host_, [&] {
+    for (const auto& finished : effects.finished)
+      finished.tell();
+  });
+}
+
 /// What has ended, without the lock meanwhile.
 void Node::tell_ended(const Effects& effects, std::unique_lock<std::mutex>& lock) {
   if (effects.finished.empty()) return;
   if (refusing_) progress_.notify_all();
   lock.unlock();
-  for (const auto& finished : effects.finished)
-    finished.tell();
+  tell_callers(effects);
   lock.lock();
 }
 

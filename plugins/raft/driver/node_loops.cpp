@@ -27,8 +27,7 @@ void Node::flush(std::uint32_t loop) {
 void Node::after_turn(Effects& effects) {
   for (int woken = 0; woken < effects.wakes; ++woken)
     work_.notify_one();
-  for (const auto& finished : effects.finished)
-    finished.tell();
+  tell_callers(effects);
   for (const auto& text : effects.violations)
     host_.log(SY_LOG_ERROR, "a peer contradicts what is certain: " + text);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <switchyard/boundary.hpp>
+#include <switchyard/interfaces.hpp>
 #include <switchyard/raft/consensus.h>
 
 #include <plugins/raft/driver/node.hpp>
@@ -15,14 +16,14 @@ namespace switchyard::raft {
 /// also when it is dropped.
 class Renewal {
 public:
-  Renewal(std::function<void(Node&)> work, sy_raft_done done, void* context)
-      : work_{std::move(work)}, done_{done}, context_{context} {}
+  Renewal(const Host& host, std::function<void(Node&)> work, sy_raft_done done, void* context)
+      : host_{host}, work_{std::move(work)}, done_{done}, context_{context} {}
 
   ~Renewal() {
     if (done_ == nullptr) return;
     auto error = make_error();
     fill(&error, SY_CANCELLED, "raft is stopping, or is being replaced: nothing has happened");
-    done_(context_, SY_CANCELLED, 0, {}, &error);
+    tell(SY_CANCELLED, error);
   }
 
   Renewal(const Renewal&) = delete;
@@ -36,10 +37,16 @@ public:
     auto error = make_error();
     const auto status = at_boundary(&error, [&] { work_(node); });
     under_way = false;
-    std::exchange(done_, nullptr)(context_, status, 0, {}, status == SY_OK ? nullptr : &error);
+    tell(status, error);
   }
 
 private:
+  void tell(sy_status status, const sy_error& error) noexcept {
+    const auto done = std::exchange(done_, nullptr);
+    call_back(host_, [&] { done(context_, status, 0, {}, status == SY_OK ? nullptr : &error); });
+  }
+
+  const Host host_;
   std::function<void(Node&)> work_;
   sy_raft_done done_;
   void* context_;

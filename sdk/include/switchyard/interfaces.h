@@ -37,6 +37,12 @@ typedef struct sy_interfaces {
 
   /* [any thread] */
   void (*release)(sy_lease* lease);
+
+  /* For a provider that tells a consumer of something later, on a thread that may be no loop: calls
+   * `run` from inside, and unloads no consumer before it has returned. That one has said from
+   * within its callback that it is done, and the thread has still to leave its code. `run` must not
+   * wait for long. Look with SY_HAS. [any thread] */
+  void (*call_back)(const sy_host* host, sy_callback run, void* context);
 } sy_interfaces;
 
 #ifdef __cplusplus

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <switchyard/host.hpp>
+#include <switchyard/version.h>
 
 #include <utility>
 
@@ -63,5 +64,14 @@ private:
   const sy_interfaces* interfaces_;
   sy_interface* handle_ = nullptr;
 };
+
+/// Does `tell`, which calls what consumers have given, as sy_interfaces.call_back. Any thread.
+template <class Tell>
+void call_back(const Host& host, Tell tell) noexcept {
+  const auto* interfaces = host.find<sy_interfaces>();
+  if (interfaces == nullptr || !SY_HAS(interfaces, sy_interfaces, call_back)) return tell();
+  const sy_callback run = [](void* context) noexcept { (*static_cast<Tell*>(context))(); };
+  interfaces->call_back(host.get(), run, &tell);
+}
 
 } // namespace switchyard
