@@ -153,10 +153,7 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   open.mutable_remote()->set_datacenter(server_.config().datacenter);
   const auto session = std::make_shared<Session>(server_, peering);
   sessions_.enter(peering.id(), session);
-  const std::function<void()> hang_up = [&stream, &channel] {
-    stream.cancel(); // waits behind what the socket does not take
-    channel.close(); // does nothing once grpc has been replaced
-  };
+  const std::function<void()> hang_up = [&channel] { channel.close(); };
   const auto how = co_await session->talk(stream, std::move(message), hang_up);
   const auto code = how.status.code();
   heard = session->status().has_lastreceive();

@@ -251,7 +251,7 @@ TEST_F(GrpcClientTest, FailsWithoutAProvider) {
   provider.refuses = SY_LIMIT;
   auto second = ask(*channel, "question", said);
   start(second);
-  EXPECT_EQ(said, "14 limit reached");
+  EXPECT_EQ(said, "8 limit reached");
 }
 
 TEST_F(GrpcClientTest, OpensAnewWithTheNextProvider) {
@@ -279,6 +279,29 @@ TEST_F(GrpcClientTest, EndsItsCallsWhenItCloses) {
   start(task);
   channel.reset();
   EXPECT_EQ(said, "1 closed");
+}
+
+Task<> ask_twice(GrpcChannel& channel, std::string& said) {
+  co_await ask(channel, "one", said);
+  co_await ask(channel, "two", said);
+}
+
+TEST_F(GrpcClientTest, IsNotOpenedAgainByWhomItsEndHasWoken) {
+  std::string said;
+  auto task = ask_twice(*channel, said);
+  start(task);
+  channel.reset();
+  EXPECT_THAT(said, testing::StartsWith("1 "));
+  EXPECT_EQ(provider.opened, 1);
+}
+
+TEST_F(GrpcClientTest, CancelsAStreamOfTheProviderBefore) {
+  const GrpcStream stream{*channel, SY_GRPC_BIDIRECTIONAL, "/test.Words/Talk", {.timeout = 1s}};
+  Provider next;
+  Interfaces::provider = &next;
+  channel->close();
+  EXPECT_EQ(provider.streams.front()->cancelled, 1);
+  provider.streams.front()->end(SY_GRPC_CANCELLED, "");
 }
 
 Task<> converse(GrpcChannel& channel, std::vector<std::string>& said) {

@@ -9,6 +9,8 @@
 #include <condition_variable>
 #include <coroutine>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -66,20 +68,28 @@ public:
   GrpcChannel(const GrpcChannel&) = delete;
   GrpcChannel& operator=(const GrpcChannel&) = delete;
 
-  /// Cancels its calls and returns when all have ended.
+  /// Closes it for good, and returns when all calls have ended.
   ~GrpcChannel() {
-    close();
     std::unique_lock lock{mutex_};
+    ending_ = true;
+    lock.unlock();
+    close();
+    lock.lock();
     none_left_.wait(lock, [&] { return calls_ == 0; });
   }
 
-  /// Cancels its calls. The next one opens it again.
+  /// Cancels its calls, but for unary ones with a provider that has been replaced. The next one
+  /// opens it again.
   void close() {
+    decltype(streams_) streams;
     sy_grpc_channel* channel = nullptr;
     {
       const std::lock_guard lock{mutex_};
       channel = std::exchange(channel_, nullptr);
+      streams = streams_;
     }
+    for (const auto& [_, cancel] : streams)
+      cancel();
     if (channel == nullptr) return;
     if (auto lease = handle_.lease()) lease->close(lease.provider(), channel);
   }
@@ -117,13 +127,21 @@ private:
     ++calls_;
   }
 
-  void left() {
+  void enter(const void* stream, std::function<void()> cancel) {
     const std::lock_guard lock{mutex_};
+    streams_.emplace(stream, std::move(cancel));
+    ++calls_;
+  }
+
+  void left(const void* stream = nullptr) {
+    const std::lock_guard lock{mutex_};
+    streams_.erase(stream);
     if (--calls_ == 0) none_left_.notify_all();
   }
 
   sy_status open(Lease<sy_grpc_client>& lease, sy_grpc_channel*& channel) {
     const std::lock_guard lock{mutex_};
+    if (ending_) return SY_CLOSED;
     if (channel_ == nullptr) {
       sy_dial_options dial{};
       dial.struct_size = sizeof dial;
@@ -153,6 +171,15 @@ private:
     return SY_OK;
   }
 
+  /// Of a call that could not begin. A limit is that of a message, or of the calls that wait.
+  static GrpcStatus not_begun(sy_status status) {
+    GrpcStatus why{SY_GRPC_UNAVAILABLE, to_error_code(status).message(), {}};
+    if (status == SY_CLOSED) why.code = SY_GRPC_CANCELLED;
+    if (status == SY_INVALID) why.code = SY_GRPC_INTERNAL;
+    if (status == SY_LIMIT) why.code = SY_GRPC_RESOURCE_EXHAUSTED;
+    return why;
+  }
+
   void forget(const sy_grpc_channel* channel) {
     const std::lock_guard lock{mutex_};
     if (channel_ == channel) channel_ = nullptr;
@@ -163,8 +190,11 @@ private:
   const GrpcTarget target_;
   std::mutex mutex_;
   std::condition_variable none_left_;
-  sy_grpc_channel* channel_ = nullptr; // under mutex_, as calls_
+  sy_grpc_channel* channel_ = nullptr; // under mutex_, as the rest
   std::size_t calls_ = 0;
+  /// What cancels each, with whichever provider.
+  std::map<const void*, std::function<void()>> streams_;
+  bool ending_ = false;
 };
 
 /// `co_await GrpcUnary<Reply>{channel, "/package.Service/Method", request, options}` calls a unary
@@ -206,7 +236,7 @@ public:
           return table.unary(provider, open, &request, &GrpcUnary::answered, this);
         });
     if (status == SY_OK) return true;
-    fail(SY_GRPC_UNAVAILABLE, to_error_code(status).message());
+    result_ = GrpcChannel::not_begun(status);
     channel.left();
     return false;
   }
@@ -256,7 +286,7 @@ public:
   GrpcStream() noexcept = default;
 
   /// Begins a call; `request` is that of a server-streaming method, and left out otherwise. A
-  /// stream that could not begin has ended as unavailable.
+  /// stream that could not begin has ended, and says why.
   template <GrpcMessage Request = std::string>
   GrpcStream(
       GrpcChannel& channel,
@@ -311,11 +341,7 @@ public:
 
   /// Ends it early; nothing when it has ended.
   void cancel() const noexcept {
-    if (state_ == nullptr) return;
-    static_cast<void>(state_->with_stream([](sy_grpc_stream* stream) {
-      stream->api->cancel(stream);
-      return SY_OK;
-    }));
+    if (state_ != nullptr) state_->cancel();
   }
 
   /// The server's initial metadata; empty before the first message.
@@ -360,8 +386,8 @@ private:
         metadata.get(),
         detail::bytes_of(message),
         static_cast<std::uint64_t>(options.timeout.count())};
+    channel.enter(state_.get(), [state = state_] { state->cancel(); });
     state_->self = state_;
-    channel.enter();
     sy_grpc_stream* stream = nullptr;
     const auto status =
         channel.begin([&](const sy_grpc_client& table, void* provider, sy_grpc_channel* open) {
@@ -372,9 +398,9 @@ private:
       if (!state_->end) state_->stream = stream;
       return;
     }
-    state_->end = GrpcEnd{{SY_GRPC_UNAVAILABLE, to_error_code(status).message(), {}}, {}};
+    state_->end = GrpcEnd{GrpcChannel::not_begun(status), {}};
     state_->self.reset();
-    channel.left();
+    channel.left(state_.get());
   }
 
   struct State {
@@ -392,6 +418,11 @@ private:
     sy_status with_stream(Operation operation) {
       const std::lock_guard lock{mutex};
       return stream == nullptr ? SY_CANCELLED : operation(stream);
+    }
+
+    void cancel() noexcept {
+      const std::lock_guard lock{mutex};
+      if (stream != nullptr) stream->api->cancel(stream);
     }
   };
 
@@ -415,7 +446,7 @@ private:
       waiting = std::exchange(state->waiting, {});
     }
     if (waiting) waiting.resume();
-    state->channel.left();
+    state->channel.left(state.get());
   }
 
   static constexpr sy_grpc_events kEvents{sizeof(sy_grpc_events), 0, &told, &over};
