@@ -11,8 +11,8 @@
 namespace switchyard::peering {
 namespace {
 
-constexpr std::chrono::nanoseconds kNoTimeout{-1}; // UINT64_MAX, as sy_grpc_request has it
-constexpr std::chrono::seconds kAfterFailure{5};   // of a command
+constexpr auto kNoTimeout = std::chrono::nanoseconds::max();
+constexpr std::chrono::seconds kAfterFailure{5}; // of a command
 constexpr std::chrono::seconds kStatusLimit{1};
 constexpr std::chrono::seconds kMoment{1};
 

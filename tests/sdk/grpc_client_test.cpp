@@ -211,8 +211,12 @@ protected:
   std::unique_ptr<GrpcChannel> channel;
 };
 
-Task<> ask(GrpcChannel& channel, std::string request, std::string& said) {
-  GrpcCallOptions options{.timeout = 2s};
+Task<>
+ask(GrpcChannel& channel,
+    std::string request,
+    std::string& said,
+    std::chrono::nanoseconds timeout = 2s) {
+  GrpcCallOptions options{.timeout = timeout};
   options.metadata.emplace_back("who", "tester");
   auto answer = co_await GrpcUnary<std::string>{channel, "/test.Words/Ask", request, options};
   said = answer ? *answer : std::to_string(answer.status().code) + " " + answer.status().message;
@@ -239,6 +243,14 @@ TEST_F(GrpcClientTest, CallsAUnaryMethod) {
   EXPECT_EQ(said, "5 nobody knows");
   EXPECT_EQ(provider.opened, 1);
   provider.unary.clear();
+}
+
+TEST_F(GrpcClientTest, GivesNoTimeWhenItHasRunOut) {
+  std::string said;
+  auto task = ask(*channel, "question", said, -1ms);
+  start(task);
+  EXPECT_EQ(provider.unary.front().timeout, 0u);
+  channel.reset();
 }
 
 TEST_F(GrpcClientTest, FailsWithoutAProvider) {

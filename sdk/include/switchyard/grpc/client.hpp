@@ -38,11 +38,18 @@ struct GrpcTarget {
   std::chrono::nanoseconds keepalive{0};
 };
 
-/// What goes with one call. `timeout` is for the whole of it.
+/// What goes with one call. `timeout` is for all of it: max() is none, below 0 it has run out.
 struct GrpcCallOptions {
   std::chrono::nanoseconds timeout;
   GrpcMetadata metadata = {};
 };
+
+namespace detail {
+inline std::uint64_t timeout_of(const GrpcCallOptions& options) noexcept {
+  if (options.timeout == options.timeout.max()) return UINT64_MAX;
+  return options.timeout.count() < 0 ? 0 : static_cast<std::uint64_t>(options.timeout.count());
+}
+} // namespace detail
 
 /// How a stream ended.
 struct GrpcEnd {
@@ -228,7 +235,7 @@ public:
         to_c(method_),
         metadata.get(),
         detail::bytes_of(request_),
-        static_cast<std::uint64_t>(options_.timeout.count())};
+        detail::timeout_of(options_)};
     auto& channel = channel_;
     channel.enter();
     const auto status =
@@ -385,7 +392,7 @@ private:
         to_c(method),
         metadata.get(),
         detail::bytes_of(message),
-        static_cast<std::uint64_t>(options.timeout.count())};
+        detail::timeout_of(options)};
     channel.enter(state_.get(), [state = state_] { state->cancel(); });
     state_->self = state_;
     sy_grpc_stream* stream = nullptr;
