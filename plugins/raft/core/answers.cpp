@@ -78,11 +78,9 @@ void Core::answered(SendId id, const AnswerBody& answer, std::string_view error,
   if (halted_ || (!does_not_know && (!error.empty() || !fits(asked, answer)))) {
     return failed(id, now, error);
   }
-  // Two addresses that lead to one member: its disk and its vote are not to count twice.
-  if (const auto called = sender_of(answer);
-      called != at->second.server && configurations_.latest().find(called) != nullptr) {
+  // Another server has that address: a member would count twice, a newcomer has no past.
+  if (const auto called = sender_of(answer); !called.empty() && called != at->second.server)
     return failed(id, now, "it is called " + std::string{called});
-  }
 
   const auto sent = std::move(outstanding_.extract(at).mapped());
   if (does_not_know) return vote_answered(sent, true, now);
@@ -111,8 +109,6 @@ void Core::peer_answered(const Outstanding& sent, const AnswerBody& answer, Time
   // One that is back may answer nothing but heartbeats for as long as a snapshot takes.
   if (!std::holds_alternative<Heartbeat>(sent.message) || peer.heartbeat_failures > 0)
     peer.trouble.clear();
-  if (const auto called = sender_of(answer); !called.empty() && called != sent.server)
-    peer.trouble = "it is called " + printable(called);
 
   bool success = true;
   if (const auto* entries = std::get_if<AppendEntriesAnswer>(&answer)) {

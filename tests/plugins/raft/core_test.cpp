@@ -101,7 +101,7 @@ TEST_F(RaftCore, TakesNothingOfBeforeAServerLeftForNews) {
   EXPECT_EQ(sent, core.log().last_index());
 }
 
-TEST_F(RaftCore, CountsNoAnswerOfOneMemberForAnother) {
+TEST_F(RaftCore, CountsNoAnswerOfOneServerForAnother) {
   const raftwire::Header s2{raftwire::kProtocolVersion, raftwire::HeaderForm::New, "s2", "s2:1"};
   const auto commits = [&](const ServerChange& change) {
     const auto before = core.commit_index();
@@ -114,8 +114,9 @@ TEST_F(RaftCore, CountsNoAnswerOfOneMemberForAnother) {
     return core.commit_index() > before;
   };
   now = core.next_deadline();
-  EXPECT_TRUE(commits({ServerChange::Kind::AddNonvoter, "s2", "s2:1", 0}));
-  EXPECT_FALSE(commits({ServerChange::Kind::AddVoter, "s3", "alias-of-s2:1", 0}));
+  EXPECT_TRUE(commits({ServerChange::Kind::AddNonvoter, "s3", "s2:1", 0}));
+  EXPECT_FALSE(commits({ServerChange::Kind::AddVoter, "s3", "s2:1", 0}));
+  EXPECT_EQ(core.peers().at("s3").trouble, "it is called s2");
 }
 
 TEST_F(RaftCore, RestsAfterARestoreThoughARemovedServerIsBehind) {
