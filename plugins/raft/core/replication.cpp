@@ -125,6 +125,7 @@ void Core::replication_refused(
   peer.in_flight = 0;
   peer.mode = Progress::Mode::Probe;
   peer.next = std::max<std::uint64_t>(1, std::min(previous, answer.last_index + 1));
+  peer.match = std::min(peer.match, peer.next - 1); // lower if it has lost its disk
   peer.append_due = now;
   if (!answer.no_retry_backoff) peer.retry_at = now + backoff(++peer.failures);
 }

@@ -119,6 +119,22 @@ TEST_F(RaftCore, CountsNoAnswerOfOneServerForAnother) {
   EXPECT_EQ(core.peers().at("s3").trouble, "it is called s2");
 }
 
+TEST_F(RaftCore, CountsNoCopyThatAServerHasLost) {
+  const auto match_when = [&](bool success) {
+    for (int turns = 0; turns < 5; ++turns) {
+      for (const auto& send : settle())
+        core.answered(
+            send.id, raftwire::AppendEntriesAnswer{{}, core.term(), 0, success, false}, {}, now);
+    }
+    return core.peers().at("s2").match;
+  };
+  now = core.next_deadline();
+  core.change(1, {ServerChange::Kind::AddNonvoter, "s2", "s2:1", 0}, now);
+  EXPECT_EQ(match_when(true), 3U);
+  core.propose(2, "news", {}, now);
+  EXPECT_EQ(match_when(false), 0U);
+}
+
 TEST_F(RaftCore, RestsAfterARestoreThoughARemovedServerIsBehind) {
   now = core.next_deadline();
   for (const auto kind : {ServerChange::Kind::AddNonvoter, ServerChange::Kind::Remove}) {
