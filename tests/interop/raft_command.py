@@ -176,6 +176,13 @@ class ClusterCommand(unittest.TestCase):
                 self.assertRegex(self.on(leader, "add", stranger.name, stranger.address, *words, expected=1), "it was not empty.* has not been added")
                 self.assertEqual([server["id"] for server in self.peers(leader)["servers"]], ["s1"])
 
+    def test_who_takes_heartbeats_alone_does_not_follow(self):
+        with Cluster(self.directory, [Ours]) as cluster:
+            cluster.write("set large " + "x" * (6 << 20))
+            narrow = Ours("s2", self.directory).start(max_entry_bytes=1 << 20, max_request_bytes=5 << 20)
+            self.addCleanup(narrow.kill)
+            self.assertRegex(self.on(cluster.leader(), "add", narrow.name, narrow.address, expected=1), "but no entries.* has not been added")
+
     def test_what_a_server_has_from_an_earlier_term_is_not_held_against_it(self):
         with Cluster(self.directory, [Ours]) as cluster:
             leader, joins = cluster.leader(), Ours("s2", self.directory)

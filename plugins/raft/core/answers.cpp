@@ -117,7 +117,10 @@ void Core::peer_answered(const Outstanding& sent, const AnswerBody& answer, Time
       peer.brought = entries->last_index;
     if (std::holds_alternative<Heartbeat>(sent.message)) {
       --peer.heartbeats_in_flight;
-      if (std::exchange(peer.heartbeat_failures, 0) > 0) peer.retry_at = now;
+      if (std::exchange(peer.heartbeat_failures, 0) > 0) {
+        peer.retry_at = now;
+        peer.failures = 0;
+      }
     } else if (success) {
       replicated(peer, sent);
     } else {

@@ -139,6 +139,7 @@ sy_status Node::state(sy_raft_tell tell, void* context) {
 }
 
 std::optional<std::vector<Node::Follower>> Node::followers() {
+  constexpr std::uint32_t kTrouble = 3; // failures in a row
   const std::lock_guard lock{mutex_};
   if (!core_ || core_->role() != Role::Leader) return std::nullopt;
   std::vector<Follower> all;
@@ -148,7 +149,10 @@ std::optional<std::vector<Node::Follower>> Node::followers() {
     const bool votes = server != nullptr && server->voter();
     const bool known = peer.heard || !recent || !votes || !peer.trouble.empty();
     const auto answers = known ? std::optional{peer.heard && recent} : std::nullopt;
-    all.push_back({id, peer.match, answers, peer.trouble, peer.brought.value_or(0)});
+    auto trouble = peer.trouble;
+    if (trouble.empty() && peer.heard && peer.heartbeat_failures == 0 && peer.failures >= kTrouble)
+      trouble = "heartbeats reach it, but no entries: see its log, and this server's";
+    all.push_back({id, peer.match, answers, std::move(trouble), peer.brought.value_or(0)});
   }
   return all;
 }
