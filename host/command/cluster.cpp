@@ -123,14 +123,10 @@ constexpr const char* kWhoJoins =
     "a certificate of this cluster's CA where there is TLS";
 
 /// Waits until the member `id` has the log up to `index`. `why`: a clause when it is known not to
-/// follow; what else goes wrong has been reported. One that `is_new` must have had no log: entries
+/// follow; what else goes wrong has been reported. It must have had no log: entries
 /// of another cluster with the same indexes and terms would pass for ours, and stay.
-ExitCode catch_up(
-    const Target& target,
-    const std::string& id,
-    std::uint64_t index,
-    bool is_new,
-    std::string& why) {
+ExitCode
+catch_up(const Target& target, const std::string& id, std::uint64_t index, std::string& why) {
   using Clock = std::chrono::steady_clock;
   const auto give_up = [&](const std::string& clause) {
     const auto sentence = id + " is not known to follow (" + clause + ") and " + kSeePeers;
@@ -155,7 +151,7 @@ ExitCode catch_up(
       if (now - known < kUnknown) continue;
       return give_up("this server leads no more, or its raft does not say");
     }
-    if (is_new && member->brought != 0) {
+    if (member->brought != 0) {
       why = "it was not empty: its log went up to entry " + std::to_string(member->brought);
       return kDone;
     }
@@ -184,7 +180,7 @@ ExitCode try_without_vote(const Target& target, const ClusterOrder& order, bool 
   std::string why;
   const auto code = with_answer(target, to_add(order, false), [&](const json::object& added) {
     const auto index = order.nonvoter ? 1 : added.at("index").to_number<std::uint64_t>();
-    return catch_up(target, order.id, index, !is_member, why);
+    return catch_up(target, order.id, index, why);
   });
   if (why.empty()) return code;
   const auto refuse = [&](const json::object& removed) {

@@ -176,6 +176,19 @@ class ClusterCommand(unittest.TestCase):
                 self.assertRegex(self.on(leader, "add", stranger.name, stranger.address, *words, expected=1), "it was not empty.* has not been added")
                 self.assertEqual([server["id"] for server in self.peers(leader)["servers"]], ["s1"])
 
+    def test_nor_does_one_with_a_later_term(self):
+        with Cluster(self.directory, [Ours]) as here, Cluster(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-raft-")), [Ours] * 2) as there:
+            leader, stranger = here.leader(), there.nodes[1]
+            there.write("set only there")
+            there.settle()
+            there.nodes.pop(0).kill()
+            stranger.stop()
+            stranger.start(pre_vote=False)
+            until(lambda: int(stranger.state()["term"]) > int(leader.state()["term"]), "it has stood in vain")
+            stranger.stop()
+            stranger.start(heartbeat_timeout="1h", election_timeout="1h")
+            self.assertRegex(self.on(leader, "add", stranger.name, stranger.address, expected=1), "it was not empty")
+
     def test_who_takes_heartbeats_alone_does_not_follow(self):
         with Cluster(self.directory, [Ours]) as cluster:
             cluster.write("set large " + "x" * (6 << 20))

@@ -70,6 +70,8 @@ void Core::answered(SendId id, const AnswerBody& answer, std::string_view error,
   // A pre-vote is answered with the term it asks for, which is above ours.
   const auto term = term_in(answer);
   const auto known = std::max(ballot_.term, at->second.term);
+  if (term > known && is_on_trial(at->second.server, answer, now))
+    return failed(id, now, "it has a log of a later term");
   if (!halted_ && term > known && term - known <= kTermJumpMax) become_follower(term, now);
 
   const auto& asked = at->second.message;
@@ -91,6 +93,19 @@ void Core::answered(SendId id, const AnswerBody& answer, std::string_view error,
     return vote_answered(sent, vote->granted, now);
   }
   if (role_ == Role::Leader && sent.term == ballot_.term) peer_answered(sent, answer, now);
+}
+
+/// One that has just been added without a vote, and brings a log, deposes nobody by its term for a
+/// while: the next leader could not tell it from an old member. Notes what it has brought.
+bool Core::is_on_trial(const std::string& server, const AnswerBody& answer, Time now) {
+  constexpr std::chrono::seconds kTrial{10};
+  const auto at = peers_.find(server);
+  const auto* entries = std::get_if<AppendEntriesAnswer>(&answer);
+  if (at == peers_.end() || entries == nullptr || configurations_.may_vote(server)) return false;
+  auto& peer = at->second;
+  if (peer.heard || now - peer.last_contact >= kTrial) return false;
+  if (!peer.brought) peer.brought = entries->last_index;
+  return peer.brought != 0U;
 }
 
 /// Only for the election that is going on: of another one it says nothing.

@@ -270,6 +270,7 @@ private:
 
   // answers.cpp
   void vote_answered(const Outstanding& sent, bool granted, Time now);
+  [[nodiscard]] bool is_on_trial(const std::string& server, const AnswerBody& answer, Time now);
   void peer_answered(const Outstanding& sent, const AnswerBody& answer, Time now);
 
   // commit.cpp

@@ -135,6 +135,21 @@ TEST_F(RaftCore, CountsNoCopyThatAServerHasLost) {
   EXPECT_EQ(match_when(false), 0U);
 }
 
+TEST_F(RaftCore, LeadsOnForAWhileThoughANewcomerBringsALaterTerm) {
+  const auto hear_it = [&] {
+    for (const auto& send : settle())
+      core.answered(send.id, raftwire::AppendEntriesAnswer{{}, 9, 70, false, false}, {}, now);
+  };
+  now = core.next_deadline();
+  core.change(1, {ServerChange::Kind::AddNonvoter, "s2", "s2:1", 0}, now);
+  hear_it();
+  ASSERT_EQ(core.role(), Role::Leader);
+  EXPECT_EQ(core.peers().at("s2").brought, 70U);
+  core.advance(now += std::chrono::seconds{10});
+  hear_it();
+  EXPECT_EQ(core.term(), 9U);
+}
+
 TEST_F(RaftCore, RestsAfterARestoreThoughARemovedServerIsBehind) {
   now = core.next_deadline();
   for (const auto kind : {ServerChange::Kind::AddNonvoter, ServerChange::Kind::Remove}) {
