@@ -8,7 +8,8 @@
 namespace switchyard::raft {
 
 /// That a state machine which has applied so much was made from another log. It shows only while
-/// this log is shorter, so an empty file remembers it. Blocks; a disk that fails remembers nothing.
+/// this log is shorter, or as it is overwritten, so an empty file remembers it. Blocks; a disk that
+/// fails remembers nothing.
 class ForeignMark {
 public:
   ForeignMark(Disk& disk, std::uint64_t applied)

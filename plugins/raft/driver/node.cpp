@@ -132,6 +132,7 @@ void Node::let_go() {
   {
     const std::lock_guard lock{mutex_};
     if (!core_) return;
+    if (quiet_) overwritten_ = UINT64_MAX; // another version may apply what is there now
     ending_ = true;
     cancelled_ = true;
     for (auto& [request, receipt] : receipts_)

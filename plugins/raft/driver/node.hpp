@@ -383,6 +383,9 @@ private:
   std::shared_ptr<const Machine> machine_;
   std::vector<std::shared_ptr<const Machine>> displaced_; ///< are to be told
   bool machine_placed_ = false;
+  /// The first entry that a leader has replaced since no state machine is placed. After a start the
+  /// core does not know all that was committed, and a persistent one does.
+  std::uint64_t overwritten_ = UINT64_MAX;
   std::string machine_error_;
   Time machine_failed_at_{};         ///< since when, if there is one
   std::string snapshot_error_;       ///< why the leader's last was not taken; until something is

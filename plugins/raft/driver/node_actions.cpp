@@ -21,7 +21,11 @@ void Node::carry_out(SaveBallot& action, Effects&) {
 
 void Node::carry_out(Append& action, Effects&) {
   const auto from = action.entries.front().index;
-  if (from <= log_->last_index()) log_->truncate(from);
+  if (from <= log_->last_index()) {
+    log_->truncate(from);
+    if (from <= applied_) machine_placed_ = false; // place_machine() will refuse it
+    if (!machine_placed_) overwritten_ = std::min(overwritten_, from);
+  }
   for (const auto& entry : action.entries)
     log_->append(entry);
   snapshot_error_.clear();

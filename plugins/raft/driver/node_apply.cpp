@@ -134,16 +134,17 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
     machine_has(at, snapshot->meta().index);
     return false;
   }
-  if (const auto last = core_->log().last_index(); marked || *at > last) {
+  const bool overwritten = *at >= overwritten_ && !(snapshot && *at == snapshot->meta().index);
+  if (const auto last = core_->log().last_index(); marked || overwritten || *at > last) {
     lock.unlock();
     foreign.make();
     lock.lock();
     if (machine_ != machine) return false;
     machine_failed(
         "the state machine has applied " + std::to_string(*at) +
-        (*at > last
-             ? ", but the log ends at " + std::to_string(last)
-             : ", which was once beyond the end of the log (" + foreign.name() + " says so)") +
+        (*at > last ? ", but the log ends at " + std::to_string(last)
+                    : ", which has been replaced, or was once beyond the end of the log (" +
+                          foreign.name() + " says so)") +
         ": this is not the log it was made from. Where no other server has the state, this may be "
         "its only copy: keep it. Else stop the server, empty the state machine's directory as well "
         "(data_dir of the catalog), and start it again");
@@ -152,6 +153,7 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   leadership_ = leader_;
   applied_ = *at;
   machine_placed_ = true;
+  overwritten_ = UINT64_MAX;
   Effects effects;
   calls_.passed(applied_, effects.finished);
   lock.unlock();

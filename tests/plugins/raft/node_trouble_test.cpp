@@ -584,6 +584,20 @@ protected:
     wait_for_files();
   }
 
+  /// "a", "b" and "c" as the first of the log, and committed.
+  void send_entries(std::uint64_t term) {
+    raftwire::AppendEntriesRequest entries{};
+    entries.header = request.header;
+    entries.term = term;
+    entries.commit_index = 3;
+    for (const auto* command : {"a", "b", "c"})
+      entries.entries.push_back(
+          {entries.entries.size() + 1, term, raftwire::EntryType::Command, command, {}});
+    const auto sender = std::make_shared<Leader>();
+    node->receive({{sender, 0, entries}});
+    EXPECT_EQ(sender->errors[0].get_future().get(), "");
+  }
+
   const std::shared_ptr<Leader> leader = std::make_shared<Leader>();
   const std::string members = raftwire::encode_configuration(founders(3));
   raftwire::InstallSnapshotRequest request{};
@@ -595,20 +609,7 @@ TEST_F(RaftReceiving, AppliesAgainWhatAnOlderSnapshotHasTakenBack) {
   one.persistent = true;
   make();
   begin_with(one);
-  raftwire::AppendEntriesRequest entries{};
-  entries.header = request.header;
-  entries.term = 2;
-  entries.commit_index = 3;
-  for (const auto* command : {"a", "b", "c"}) {
-    auto& entry = entries.entries.emplace_back();
-    entry.index = entries.entries.size();
-    entry.term = 2;
-    entry.type = raftwire::EntryType::Command;
-    entry.data = command;
-  }
-  const auto earlier = std::make_shared<Leader>();
-  node->receive({{earlier, 0, entries}});
-  EXPECT_EQ(earlier->errors[0].get_future().get(), "");
+  send_entries(2);
   ASSERT_TRUE(comes([&] { return one.written().size() == 3; }));
 
   restart();
@@ -617,9 +618,26 @@ TEST_F(RaftReceiving, AppliesAgainWhatAnOlderSnapshotHasTakenBack) {
   request.last_index = 1;
   send(0, "a book");
   EXPECT_EQ(leader->errors[0].get_future().get(), "");
-  node->receive({{leader, 1, entries}});
+  send_entries(2);
   EXPECT_TRUE(comes([&] { return one.written().size() == 5; }));
   EXPECT_THAT(one.written(), testing::ElementsAre("a", "b", "c", "b", "c"));
+}
+
+/// As after a `recover` of a server that was behind this one.
+TEST_F(RaftReceiving, GoesOnWithNoStateWhoseEntriesALeaderHasReplaced) {
+  one.persistent = true;
+  make();
+  begin_with(one);
+  send_entries(2);
+  ASSERT_TRUE(comes([&] { return one.written().size() == 3; }));
+  for (int starts = 0; starts < 2; ++starts) {
+    restart();
+    node->begin({});
+    node->bind(one.machine());
+    send_entries(3);
+    ASSERT_TRUE(comes([&] { return !trouble().empty(); }));
+    EXPECT_THAT(trouble(), testing::HasSubstr("applied 3, which has been replaced"));
+  }
 }
 
 TEST_F(RaftReceiving, IsNotWellUntilItHasRoomForASnapshot) {
