@@ -91,13 +91,19 @@ CLI::App* add_targeted(CLI::App& parent, const char* name, const char* what, Tar
   return command;
 }
 
-/// The same for one that talks to the server while it runs.
+/// As a variable is that was not set.
+std::string unless_empty(const std::string& text) {
+  return text.empty() ? "is empty" : "";
+}
+
+/// As add_targeted(), for one that talks to the server while it runs.
 CLI::App* add_asking(CLI::App& parent, const char* name, const char* what, Target& target) {
   auto* command = add_targeted(parent, name, what, target);
   command
       ->add_option(
           "--socket", target.socket, "The server's control socket, instead of the configuration's")
-      ->type_name("PATH");
+      ->type_name("PATH")
+      ->check(unless_empty);
   return command;
 }
 
@@ -378,9 +384,8 @@ void add_cert(CLI::App& app, Order& order) {
   create
       ->add_option("--client", wanted.client, "Make NAME.pem and NAME-key.pem for a client instead")
       ->type_name("NAME");
-  for (const auto* name : {"--dir", "--node", "--dc", "--domain", "--client"}) // an unset variable
-    create->get_option(name)->check(
-        [](const std::string& text) { return text.empty() ? "is empty" : ""; });
+  for (const auto* name : {"--dir", "--node", "--dc", "--domain", "--client"})
+    create->get_option(name)->check(unless_empty);
   create->add_flag(
       "--force", wanted.force, "Replace a certificate that is already there; never the CA");
   add_json(*create, wanted.output);

@@ -10,7 +10,7 @@ namespace switchyard::host {
 namespace {
 
 using Answer = boost::system::result<boost::json::object, ControlFailure>;
-using Asking = std::function<Answer(const std::string& socket)>;
+using Asking = std::function<Answer(const std::string& socket, const boost::json::object& request)>;
 using Show = std::function<ExitCode(const boost::json::object& answer)>;
 using Offline = std::function<ExitCode(const Config& config, const std::string& why)>;
 
@@ -19,8 +19,19 @@ constexpr std::chrono::minutes kLongestStep{10};
 constexpr const char* kPastTheFile =
     "no server was asked: one that runs is reached with --socket DATA_DIR/control.sock";
 
-ExitCode
-carry(const Target& target, const Asking& ask_it, const Show& show, const Offline& offline) {
+/// A relative data_dir begins where the caller stands, and another server may be at home there.
+bool may_be_anothers(const std::string& socket, const std::filesystem::path& config) {
+  std::error_code unknown;
+  return !socket.starts_with('/') &&
+         !std::filesystem::equivalent(config.parent_path(), ".", unknown);
+}
+
+ExitCode carry(
+    const Target& target,
+    boost::json::object request,
+    const Asking& ask_it,
+    const Show& show,
+    const Offline& offline) {
   std::optional<Config> config;
   std::optional<ConfigError> broken;
   auto socket = target.socket;
@@ -39,9 +50,12 @@ carry(const Target& target, const Asking& ask_it, const Show& show, const Offlin
       }
       socket = control_socket(*host);
     }
+    std::error_code unknown;
+    const auto file = std::filesystem::absolute(target.config, unknown);
+    if (may_be_anothers(socket, file)) request["served_file"] = file.native();
   }
 
-  const auto answer = ask_it(socket);
+  const auto answer = ask_it(socket, request);
   if (answer) return show(*answer);
   const auto& failure = answer.error();
   if (failure.kind == ControlFailure::Kind::Refused) {
@@ -63,7 +77,11 @@ ExitCode with_answer(
     const Show& show,
     const Offline& offline) {
   return carry(
-      target, [&](const std::string& socket) { return ask(socket, request); }, show, offline);
+      target,
+      request,
+      [](const auto& socket, const auto& what) { return ask(socket, what); },
+      show,
+      offline);
 }
 
 ExitCode with_any_answer(
@@ -71,14 +89,14 @@ ExitCode with_any_answer(
     const boost::json::object& request,
     std::chrono::milliseconds patience,
     const Show& show) {
-  const auto ask_it = [&](const std::string& socket) -> Answer {
-    auto answer = ask(socket, request, patience);
+  const auto ask_it = [&](const auto& socket, const auto& what) -> Answer {
+    auto answer = ask(socket, what, patience);
     using enum ControlFailure::Kind;
     if (!answer && (answer.error().kind == Refused || answer.error().kind == Silent))
       return boost::json::object{};
     return answer;
   };
-  return carry(target, ask_it, show, {});
+  return carry(target, request, ask_it, show, {});
 }
 
 ExitCode with_lines(
@@ -88,13 +106,14 @@ ExitCode with_lines(
     const Show& show) {
   return carry(
       target,
-      [&](const std::string& socket) {
+      request,
+      [&](const auto& socket, const auto& what) {
         // One that answers nothing would begin none of it, and be waited for all the same.
         auto heard = ask(socket, {{"command", "plugin.list"}});
         if (!heard && heard.error().kind == ControlFailure::Kind::Silent)
           heard.error().text = "the server at " + socket + " does not answer: nothing was begun";
         const bool hears = heard || heard.error().kind == ControlFailure::Kind::Refused;
-        return hears ? follow(socket, request, told, kLongestStep) : std::move(heard);
+        return hears ? follow(socket, what, told, kLongestStep) : std::move(heard);
       },
       show,
       {});

@@ -76,7 +76,7 @@ std::optional<std::string> mistaken(const json::object& request) {
     const auto* value = request.if_contains(key);
     if (value != nullptr && !value->is_bool()) return '"' + key + "\" takes true or false";
   }
-  for (const std::string key : {"name", "library", "file", "id", "address"}) {
+  for (const std::string key : {"name", "library", "file", "served_file", "id", "address"}) {
     const auto* value = request.if_contains(key);
     if (value == nullptr) continue;
     if (!value->is_string() || value->get_string().find('\0') != json::string::npos)
@@ -88,8 +88,9 @@ std::optional<std::string> mistaken(const json::object& request) {
   return std::nullopt;
 }
 
-bool is_about(const json::object& reload, const Config& config) {
-  const auto asked = text(reload, "file");
+/// The "file" of any command but a reload is its own, or a plugin's.
+bool is_about(const json::object& request, const Config& config) {
+  const auto asked = text(request, text(request, "command") == "reload" ? "file" : "served_file");
   return asked.empty() || is_same(asked, config.file);
 }
 
@@ -126,6 +127,13 @@ ControlReply answer(
     const json::object& request) {
   constexpr std::string_view kOfCluster = "cluster.";
   const auto command = text(request, "command");
+  if (!is_about(request, server.config())) {
+    const auto* remedy =
+        command == "reload"
+            ? "\"switchyard check --config FILE\" judges another file"
+            : "ask another one from the directory in which it runs, or with --socket";
+    return failure("this server follows " + server.config().file + "; " + remedy);
+  }
   if (command.starts_with(kOfCluster)) {
     return cluster.answer(std::string_view{command}.substr(kOfCluster.size()), request);
   }
@@ -135,11 +143,6 @@ ControlReply answer(
   if (command == "plugin.list")
     return json::object{{"plugins", with_records(server.status(), records)["plugins"]}};
   if (command == "reload") {
-    if (!is_about(request, server.config())) {
-      return failure(
-          "this server follows " + server.config().file +
-          "; \"switchyard check --config FILE\" judges another file");
-    }
     const auto swapped = flag(request, "keep")      ? Swapped::Keep
                          : flag(request, "discard") ? Swapped::Discard
                                                     : Swapped::Ask;

@@ -262,6 +262,24 @@ class WithServer(CommandLine):
         self.assertEqual(self.run_command("status").returncode, DONE)
 
 
+class TwoServers(CommandLine):
+    def test_the_one_here_is_not_taken_for_another(self):
+        self.directory.joinpath("other").mkdir()
+        for name in "plugins.toml", "other/plugins.toml":
+            self.configure(LISTENER, name)
+        self.serve()
+        sentence = "switchyard: this server follows plugins.toml; ask another one from the directory in which it runs, or with --socket\n"
+        for words in ["status"], ["plugin", "swap", "any"], ["cluster", "bootstrap", "--yes"]:
+            self.expect(FAILED, "", sentence, *words, "--config", "other/plugins.toml")
+        self.assertEqual(self.run_command("status", "--socket", "").returncode, USAGE)
+
+    def test_one_whose_file_is_elsewhere_is_asked(self):
+        self.directory.joinpath("etc").mkdir()
+        self.configure(LISTENER, "etc/plugins.toml")
+        self.serve("--config", "etc/plugins.toml")
+        self.assertEqual(self.run_command("status", "--config", "etc/plugins.toml").returncode, DONE)
+
+
 class Certificates(CommandLine):
     def create(self, *arguments):
         return self.run_command("cert", "create", "--dir", "tls", "--node", "s1", *arguments)
