@@ -173,8 +173,20 @@ public:
       SSL_CTX_set1_cert_store(context, SSL_CTX_get_cert_store(read_->client(false)));
     } else if (SSL_CTX_load_verify_file(context, config_->ca.c_str()) != 1) {
       return "tls.ca: cannot use " + config_->ca + ": " + reason("it holds no certificate in PEM");
+    } else if (has_revocations(context)) {
+      return "tls.ca: " + config_->ca +
+             " holds a revocation list, which is not supported: only a new authority shuts a "
+             "certificate out";
     }
     return {};
+  }
+
+  static bool has_revocations(SSL_CTX* context) {
+    const auto* objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+    for (int at = 0; at < sk_X509_OBJECT_num(objects); ++at) {
+      if (X509_OBJECT_get_type(sk_X509_OBJECT_value(objects, at)) == X509_LU_CRL) return true;
+    }
+    return false;
   }
 
   /// What a client is told of whose certificates are taken.

@@ -49,6 +49,10 @@ class Authority:
         )  # fmt: skip
         return certificate
 
+    def revocation_list(self):
+        """In PEM."""
+        return _openssl("ca", "-gencrl", "-crldays", "1", "-config", self.directory / "ca.conf", "-cert", self.certificate, "-keyfile", self.key)
+
     def issue(self, name, valid=None):
         """A certificate for NAME; `valid` is (from, until) as YYYYMMDDHHMMSSZ. Returns (certificate, key)."""
         certificate, key = self.directory / f"{name}.pem", self.directory / f"{name}-key.pem"

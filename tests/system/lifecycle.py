@@ -204,6 +204,10 @@ class Reload(unittest.TestCase):
         trusted.write_text(own)
         self.assertTrue(warned())
 
+    def test_refuses_a_revocation_list_that_nobody_would_obey(self):
+        pathlib.Path(self.tls["ca"]).write_text(authority.certificate.read_text() + authority.revocation_list())
+        self.assertIn("holds a revocation list", command("reload", "--socket", self.server.socket, expected=1))
+
     def test_new_connections_get_the_new_certificate(self):
         before = self.encrypted()
         wire.ping(before, opening=bytes([RPC]))
