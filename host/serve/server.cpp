@@ -249,9 +249,17 @@ std::vector<std::string> Server::judge(
           "who shows none: in a cluster, first set its verify_incoming_name = false on every "
           "server");
   }
-  if (verifies(next) && (!verifies(config_) || !made->tls->trusts_all_of(*in_use_.tls))) {
+  const auto stricter = [&](bool verified, bool is_to) {
+    return is_to && (!verified || !made->tls->trusts_all_of(*in_use_.tls));
+  };
+  const auto of_listener = [&](const ListenerConfig& before, const ListenerConfig& after) {
+    return same_sockets(before, after) && stricter(before.verify_incoming, after.verify_incoming);
+  };
+  if (stricter(verifies(config_), verifies(next)) ||
+      std::ranges::find_first_of(config_.listeners, next.listeners, of_listener) !=
+          config_.listeners.end()) {
     warnings.emplace_back(
-        "who is refused from now on, by tls.verify_incoming or tls.ca, keeps the connections that "
+        "who is refused from now on, by verify_incoming or tls.ca, keeps the connections that "
         "are open, also over a swap: to end them, restart the server");
   }
   return problems;
