@@ -109,6 +109,12 @@ std::string refuse(const CertificateOrder& order, const std::string& path) {
   for (const auto& file : {path + ".pem", path + "-key.pem"}) {
     if (exists(file) && !order.force) return file + " is already there; --force replaces it";
   }
+  const auto before = order.client.empty() ? read(path + ".pem") : std::string{};
+  const auto name = server_subject({}, order.dc, order.domain).common_name;
+  if (is_certificate(before) && !is_for(before, name)) {
+    return path + ".pem is not for " + name +
+           ": say the --dc and --domain that it was made with, or remove it first";
+  }
   return {};
 }
 

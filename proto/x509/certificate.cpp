@@ -202,6 +202,12 @@ bool is_certificate(const std::string& pem) {
   return certificate_of(pem) != nullptr;
 }
 
+bool is_for(const std::string& pem, const std::string& name) {
+  const auto certificate = certificate_of(pem);
+  return certificate &&
+         X509_check_host(certificate.get(), name.data(), name.size(), 0, nullptr) == 1;
+}
+
 std::string uri_of(const std::string& pem) {
   const auto certificate = certificate_of(pem);
   if (!certificate) return {};

@@ -50,6 +50,9 @@ server_subject(const std::string& node, const std::string& dc, const std::string
 /// Whether `pem` holds a certificate. Nothing of it is verified.
 [[nodiscard]] bool is_certificate(const std::string& pem);
 
+/// Whether `pem` holds a certificate for that name of DNS.
+[[nodiscard]] bool is_for(const std::string& pem, const std::string& name);
+
 /// The first URI among the names of a certificate; empty when it has none, or `pem` holds none.
 [[nodiscard]] std::string uri_of(const std::string& pem);
 

@@ -321,6 +321,11 @@ class Certificates(CommandLine):
         self.assertNotEqual(self.pem("server.pem"), server)
         self.assertEqual(self.pem("ca.pem"), authority)
 
+    def test_a_renewal_stays_in_its_datacenter(self):
+        self.create("--dc", "east")
+        self.assertIn("tls/server.pem is not for server.dc1.consul", self.create("--force").stderr)
+        self.assertEqual(self.create("--force", "--dc", "east").returncode, DONE)
+
     def test_a_client_gets_its_own(self):
         self.create()
         done = self.create("--client", "operator", "--json")
