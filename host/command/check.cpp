@@ -3,6 +3,8 @@
 
 #include <host/config/parse.hpp>
 #include <host/config/rules.hpp>
+#include <host/listen/acceptor.hpp>
+#include <host/listen/endpoint.hpp>
 #include <host/tls/contexts.hpp>
 
 #include <boost/json/array.hpp>
@@ -15,10 +17,17 @@ ExitCode check(const Target& target) {
   if (!config) return report(target.output, config.error());
   const auto plugins = forecast(*config);
   auto wrong = refusals(config->file, plugins.problems);
-  // Of what does not keep a server from starting.
+  // Of what need not keep a server from starting.
   boost::json::array warnings(plugins.warnings.begin(), plugins.warnings.end());
   for (const auto& doubt : doubts(*config))
     warnings.emplace_back(doubt);
+  for (const auto& listener : config->listeners) { // the file may be meant for another machine
+    const auto failure = Acceptor::try_alone({parse_endpoint(listener.address)->address(), 0});
+    if (!failure) continue;
+    warnings.emplace_back(
+        "listener " + listener.name + " cannot have " + listener.address +
+        " on this machine: " + failure.message());
+  }
   if (config->tls) {
     const auto tls = TlsContexts::load(&*config->tls, {});
     const auto now = std::time(nullptr);

@@ -72,6 +72,9 @@ class Listeners(unittest.TestCase):
         self.assertIn("takes anybody, also in clear text", self.check("0.0.0.0:0", expected=0, tls=tls))
         self.assertNotIn("but", self.check("0.0.0.0:0", expected=0, tls=tls | {"verify_incoming": True}).split(": fine")[1])
 
+    def test_is_told_when_it_is_none_of_this_machine(self):
+        self.assertIn("cannot have 203.0.113.77:8300 on this machine", self.check("203.0.113.77:8300", expected=0, insecure=True))
+
     def test_every_loopback_address_is_served(self):
         listeners = [
             {"name": "one", "address": "127.0.0.1:0"},
