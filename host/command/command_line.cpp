@@ -270,7 +270,7 @@ void add_peering(CLI::App& app, Order& order) {
   auto* establish =
       add_to_peering(*peering, "establish", "Connect to the cluster that has made a token", order);
   establish
-      ->add_option("token", wanted.token, "The token [from standard input, where nobody sees it]")
+      ->add_option("token", wanted.token, "The token [from standard input, which ps does not show]")
       ->type_name("TOKEN");
   add_wait(*establish, "How long to wait for the first connection; 0s: not at all");
   establish->callback([&order] {
