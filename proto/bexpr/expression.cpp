@@ -76,8 +76,8 @@ private:
         return Expression{std::move(negation)};
       }
       if (refused_) return std::nullopt;
-      back(begin); // a selector may have that name
     }
+    back(begin); // a selector or a value may have that name, or begin with it
     return grouping();
   }
 
