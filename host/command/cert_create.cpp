@@ -35,12 +35,12 @@ std::string read(const std::string& path) {
   return {std::istreambuf_iterator<char>{input}, {}};
 }
 
-/// Letters, digits and hyphens in labels of 1 to 63; what a name in a certificate can be made of.
+/// Letters, digits and hyphens in labels of 1 to 63; and '_', as Consul's datacenters may have.
 bool is_dns_name(const std::string& name) {
   std::size_t label = 0;
   for (const char c : name + ".") {
     if (c == '.' ? (label == 0 || label > kLabelMax)
-                 : (std::isalnum(static_cast<unsigned char>(c)) == 0 && c != '-')) {
+                 : (std::isalnum(static_cast<unsigned char>(c)) == 0 && c != '-' && c != '_')) {
       return false;
     }
     label = c == '.' ? 0 : label + 1;
@@ -96,7 +96,8 @@ std::string refuse(const CertificateOrder& order, const std::string& path) {
         {"--domain", &order.domain},
         {"--client", &order.client}}) {
     if (!name->empty() && !is_dns_name(*name)) {
-      return std::string{option} + " takes letters, digits, '-' and '.', not \"" + *name + "\"";
+      return std::string{option} + " takes letters, digits, '-', '_' and '.', not \"" + *name +
+             "\"";
     }
   }
   if (order.client == "ca" || order.client == "server") {

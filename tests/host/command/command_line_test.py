@@ -334,13 +334,18 @@ class Certificates(CommandLine):
         verified = self.openssl("verify", "-CAfile", "ca.pem", "-purpose", "sslclient", "operator.pem")
         self.assertEqual(verified, "operator.pem: OK\n")
 
+    def test_a_datacenter_may_have_an_underscore(self):
+        self.assertEqual(self.create("--dc", "us_east").returncode, DONE)
+        verified = self.openssl("verify", "-CAfile", "ca.pem", "-verify_hostname", "server.us_east.consul", "server.pem")
+        self.assertEqual(verified, "server.pem: OK\n")
+
     def test_orders_that_cannot_be_met(self):
         cases = (
-            (["--client", "../x"], """--client takes letters, digits, '-' and '.', not "../x\""""),
+            (["--client", "../x"], """--client takes letters, digits, '-', '_' and '.', not "../x\""""),
             (["--client", "ca"], "--client ca would take the place of ca.pem"),
             (["--client", "ca-key", "--force"], "--client ca-key would take the place of a key"),
             (["--client", "Server.dc1.consul"], "--client Server.dc1.consul would pass for a server, which may vote and write"),
-            (["--dc", "a..b"], """--dc takes letters, digits, '-' and '.', not "a..b\""""),
+            (["--dc", "a..b"], """--dc takes letters, digits, '-', '_' and '.', not "a..b\""""),
             (["--dir", "none/tls"], "cannot write none/tls/ca-key.pem: No such file or directory"),
         )
         for arguments, sentence in cases:
