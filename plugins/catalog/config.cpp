@@ -12,9 +12,8 @@ Config parse_config(std::string_view json) {
   Config config;
   table.read("data_dir", config.data_dir);
   table.read("datacenter", config.datacenter);
-  std::string domain = "consul";
-  table.read("domain", domain);
-  config.server_name = "server." + config.datacenter + '.' + domain;
+  table.read("domain", config.domain);
+  config.server_name = "server." + config.datacenter + '.' + config.domain;
   table.read("rpc_hold_timeout", config.rpc_hold_timeout, kShortest, kLongest);
   table.read("apply_timeout", config.apply_timeout, kShortest, kLongest);
   table.read("session_ttl_min", config.session_ttl_min, kShortest, kLongest);

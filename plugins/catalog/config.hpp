@@ -11,6 +11,7 @@ namespace switchyard::catalog {
 struct Config {
   std::string data_dir = "data/catalog";
   std::string datacenter = "dc1";
+  std::string domain = "consul";
 
   /// Under TLS another server's certificate must name it: "server.<datacenter>.<domain>".
   std::string server_name = "server.dc1.consul";

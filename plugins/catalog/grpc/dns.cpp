@@ -22,7 +22,7 @@ std::string answer(Server& server, const dns::Query& query, Protocol protocol) {
   reply.code = dns::Code::ServerFailure;
   // One that has never had a leader is not to say, with authority, that there is no such name.
   if (const auto machine = server.machine(); machine && server.leadership().ever()) {
-    reply = look_up_name(*machine->snapshot(), server.config().datacenter, query);
+    reply = look_up_name(*machine->snapshot(), server.config(), query);
   }
   if (protocol == PROTOCOL_TCP) return encode_reply(query, reply, kTcpBytesMax);
   const auto bytes_max = std::max<std::size_t>(query.bytes_max.value_or(0), kUdpBytesMax);

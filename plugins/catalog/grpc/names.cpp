@@ -7,6 +7,7 @@
 #include <arpa/inet.h>
 #include <boost/algorithm/hex.hpp>
 #include <boost/algorithm/string/join.hpp>
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/split.hpp>
 
 #include <algorithm>
@@ -20,7 +21,6 @@
 namespace switchyard::catalog {
 namespace {
 
-constexpr std::string_view kDomain = "consul";
 constexpr std::string_view kLookups[] = {"service", "connect", "node", "addr"};
 
 using Address = std::variant<dns::Ipv4, dns::Ipv6>;
@@ -80,26 +80,36 @@ std::optional<Address> address_of(const std::string& label) {
   return std::nullopt;
 }
 
-/// A name taken apart: [what…].kind[.datacenter].consul, or _what._tag[.datacenter].consul
+bool same_label(const std::string& left, const std::string& right) {
+  return fold(left) == fold(right);
+}
+
+dns::Name labels_of(const std::string& text) {
+  dns::Name labels;
+  return boost::algorithm::split(labels, text, [](char c) { return c == '.'; });
+}
+
+/// What stands before the domain, taken apart: [what…].kind[.datacenter], or
+/// _what._tag[.datacenter]
 struct Asked {
   std::string_view kind; ///< empty: not that form
   dns::Name what;
   std::string datacenter;
 };
 
-Asked take_apart(const dns::Name& name) {
+Asked take_apart(std::span<const std::string> name) {
   Asked asked;
-  for (auto at = name.size() - 1; at-- > 0;) {
+  for (auto at = name.size(); at-- > 0;) {
     const auto* const kind = std::ranges::find(kLookups, fold(name[at]));
     if (kind == std::end(kLookups)) continue;
-    const auto behind = name.size() - 2 - at;
+    const auto behind = name.size() - 1 - at;
     if (behind > 1 || at == 0) return asked;
     asked.kind = *kind;
     asked.what.assign(name.begin(), name.begin() + static_cast<std::ptrdiff_t>(at));
     if (behind == 1) asked.datacenter = name[at + 1];
     return asked;
   }
-  const auto labels = name.size() - 1;
+  const auto labels = name.size();
   if (labels < 2 || labels > 3 || !name[0].starts_with('_') || !name[1].starts_with('_'))
     return asked;
   asked.kind = "service";
@@ -134,19 +144,24 @@ bool has_check(const consul::CheckServiceNode& instance, std::string_view status
 /// Answers one query.
 class Answer {
 public:
-  Answer(const Reader& state, const std::string& datacenter, const dns::Query& query)
-      : state_{state}, datacenter_{datacenter}, query_{query} {}
+  Answer(const Reader& state, const Config& config, const dns::Query& query)
+      : state_{state},
+        datacenter_{config.datacenter},
+        domain_{labels_of(config.domain)},
+        query_{query} {}
 
   dns::Reply give() {
     const auto& name = query_.name;
     if (query_.opcode != 0) {
       reply_.code = dns::Code::NotImplemented;
-    } else if (name.empty() || fold(name.back()) != kDomain || query_.klass != dns::kInternet) {
+    } else if (
+        !boost::algorithm::ends_with(name, domain_, same_label) || query_.klass != dns::kInternet) {
       reply_.code = dns::Code::Refused;
       reply_.authoritative = false;
     } else {
-      const bool zone = name.size() == 1; // has a SOA, and no other records
-      if (!zone && !find(take_apart(name))) reply_.code = dns::Code::NoSuchName;
+      const auto below = std::span{name}.first(name.size() - domain_.size());
+      const bool zone = below.empty(); // has a SOA, and no other records
+      if (!zone && !find(take_apart(below))) reply_.code = dns::Code::NoSuchName;
       if (reply_.answers.empty()) add_authority();
       if (zone && query_.type == dns::Type::Soa) reply_.answers.swap(reply_.authorities);
     }
@@ -157,7 +172,7 @@ private:
   /// False when there is no such name.
   bool find(const Asked& asked) {
     if (asked.kind.empty()) return false;
-    if (!asked.datacenter.empty() && fold(asked.datacenter) != fold(datacenter_)) return false;
+    if (!asked.datacenter.empty() && !same_label(asked.datacenter, datacenter_)) return false;
     if (asked.kind == "node") return find_node(boost::algorithm::join(asked.what, "."));
     if (asked.kind == "addr") {
       const auto address = address_of(asked.what.back());
@@ -196,12 +211,12 @@ private:
     if (query_.type != dns::Type::Srv) return add(*address);
     const auto weights = service.weights.value_or(consul::Weights{.passing = 1, .warning = 1});
     const auto weight = has_check(instance, "warning") ? weights.warning : weights.passing;
-    dns::Name target;
-    boost::algorithm::split(target, instance.node->node, [](char c) { return c == '.'; });
+    auto target = labels_of(instance.node->node);
     target.push_back("node");
     if (!service.address.empty() && service.address != instance.node->address)
       target = {label_of(*address), "addr"};
-    target.insert(target.end(), {datacenter_, std::string{kDomain}});
+    target.push_back(datacenter_);
+    target = in_domain(std::move(target));
     if (!is_name(target)) return;
     if (!told_.emplace(target, service.port).second) return;
     reply_.answers.push_back(
@@ -223,22 +238,27 @@ private:
 
   /// Of an answer without records. Source of the numbers: Consul 1.8.7.
   void add_authority() {
-    const std::string domain{kDomain};
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(now).count();
     const dns::Soa soa{
-        .server = {"ns", domain},
-        .mailbox = {"hostmaster", domain},
+        .server = in_domain({"ns"}),
+        .mailbox = in_domain({"hostmaster"}),
         .serial = static_cast<std::uint32_t>(seconds),
         .refresh = 3600,
         .retry = 600,
         .expire = 86'400,
         .minimum = 0};
-    reply_.authorities.push_back({{domain}, 0, soa});
+    if (is_name(soa.mailbox)) reply_.authorities.push_back({domain_, 0, soa});
+  }
+
+  [[nodiscard]] dns::Name in_domain(dns::Name name) const {
+    name.insert(name.end(), domain_.begin(), domain_.end());
+    return name;
   }
 
   const Reader& state_;
   const std::string& datacenter_;
+  const dns::Name domain_;
   const dns::Query& query_;
   dns::Reply reply_;
   std::set<Address> added_;
@@ -247,9 +267,8 @@ private:
 
 } // namespace
 
-dns::Reply
-look_up_name(const Reader& state, const std::string& datacenter, const dns::Query& query) {
-  return Answer{state, datacenter, query}.give();
+dns::Reply look_up_name(const Reader& state, const Config& config, const dns::Query& query) {
+  return Answer{state, config, query}.give();
 }
 
 } // namespace switchyard::catalog

@@ -40,7 +40,7 @@ protected:
     dns::Query query;
     boost::algorithm::split(query.name, name, [](char c) { return c == '.'; });
     query.type = type;
-    return look_up_name(*store->snapshot(), "dc1", query);
+    return look_up_name(*store->snapshot(), config, query);
   }
 
   /// Addresses as numbers, in their order; "none" without such a name.
@@ -56,6 +56,7 @@ protected:
     return boost::algorithm::join(found, " ");
   }
 
+  Config config;
   TemporaryStore store;
   std::uint64_t index = 0;
 };
@@ -125,6 +126,19 @@ TEST_F(NamesTest, ANodeMayHaveSeveralLabels) {
   EXPECT_EQ(
       std::get<dns::Srv>(reply.answers[0].data).target,
       (dns::Name{"host", "example", "node", "dc1", "consul"}));
+}
+
+TEST_F(NamesTest, TheZoneIsTheDomain) {
+  config.domain = "node.example";
+  put("n1", "10.0.0.1");
+  EXPECT_EQ(addresses("n1.node.dc1.Node.Example"), "1");
+  EXPECT_EQ(addresses("n1.node.example"), "none");
+  EXPECT_EQ(
+      std::get<dns::Srv>(ask("_web._tcp.node.example", dns::Type::Srv).answers.at(0).data).target,
+      (dns::Name{"n1", "node", "dc1", "node", "example"}));
+  EXPECT_EQ(ask("node.example", dns::Type::Soa).answers.size(), 1U);
+  for (const auto* other : {"n1.node.consul", "example"})
+    EXPECT_EQ(ask(other).code, dns::Code::Refused) << other;
 }
 
 TEST_F(NamesTest, WhatIsNotThereIsSaidByWhoKnows) {
