@@ -19,7 +19,7 @@ from consul import free_ports
 from grpc_calls import tagged, text
 from grpc_messages import messages
 from server import Server, command
-from speaker import Speaker, pack
+from speaker import Inside, Speaker, pack
 
 STEP = 60  # seconds any answer may take
 CHANGE = {"Datacenter": "dc1", "Token": ""}
@@ -124,6 +124,15 @@ class Services(unittest.TestCase):
         reply = self.ask("web.service.consul", dns_query.SRV, protocol=1)
         self.assertEqual(sorted(record.data for record in reply.answers), [(1, 1, 80, f"n{at}.node.dc1.consul.") for at in range(5)])
         self.assertEqual(sorted(record.data for record in reply.additional), [f"10.0.0.{at}" for at in range(5)])
+
+    def test_names_of_the_gateways_to_a_service(self):
+        self.write("Catalog.Register", Node="n1", Address="10.0.0.1", Service={"ID": "web", "Service": "web", "Tags": ["v1"]})
+        self.write("Catalog.Register", Node="n2", Address="10.0.0.2", Service={"ID": "gate", "Service": "gate", "Kind": "ingress-gateway"})
+        self.assertEqual(self.ask("web.ingress.consul", dns_query.A).code, 3)
+        entry = {"Kind": "ingress-gateway", "Name": "gate", "Listeners": [{"Port": 80, "Protocol": "tcp", "Services": [{"Name": "web"}]}]}
+        self.assertEqual(self.speaker.call("ConfigEntry.Apply", pack(Inside([entry["Kind"], {"Entry": entry, "Op": "upsert"}])))[0], "")
+        for name in "web.ingress.consul", "v1.web.ingress.dc1.consul":
+            self.assertEqual([record.data for record in self.ask(name, dns_query.A).answers], ["10.0.0.2"])
 
     def test_names_keep_no_other_read_waiting(self):
         self.write("Txn.Apply", Ops=[{"Node": {"Verb": "set", "Node": {"Node": f"n{at}", "Address": "10.0.0.1"}}} for at in range(500)])

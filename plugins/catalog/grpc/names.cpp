@@ -21,7 +21,7 @@
 namespace switchyard::catalog {
 namespace {
 
-constexpr std::string_view kLookups[] = {"service", "connect", "node", "addr"};
+constexpr std::string_view kLookups[] = {"service", "connect", "ingress", "node", "addr"};
 
 using Address = std::variant<dns::Ipv4, dns::Ipv6>;
 
@@ -122,6 +122,7 @@ Asked take_apart(std::span<const std::string> name) {
 consul::ServiceSpecificRequest request_of(const Asked& asked) {
   consul::ServiceSpecificRequest request;
   request.connect = asked.kind == "connect";
+  request.ingress = asked.kind == "ingress";
   const auto& what = asked.what;
   request.service_name = what.back();
   dns::Name tags{what.begin(), what.end() - 1};
@@ -131,7 +132,7 @@ consul::ServiceSpecificRequest request_of(const Asked& asked) {
     if (fold(tags[0]) == "tcp") tags.clear();
   }
   request.service_tag = boost::algorithm::join(tags, ".");
-  request.tag_filter = !request.service_tag.empty();
+  request.tag_filter = !request.ingress && !request.service_tag.empty();
   return request;
 }
 
