@@ -107,9 +107,9 @@ class Services(unittest.TestCase):
         self.write("Catalog.Register", Node="s1", Address="127.0.0.1", TaggedAddresses={"wan": "192.0.2.1"})
         self.assertEqual([(each.id, each.address) for each in next(far).servers], [("s1", "192.0.2.1")])
 
-    def ask(self, name, kind, protocol=2):
+    def ask(self, name, kind, protocol=2, behind=b""):
         package = "hashicorp.consul.dns"
-        asked = message(f"{package}.QueryRequest")(msg=dns_query.query(7, name, kind), protocol=protocol)
+        asked = message(f"{package}.QueryRequest")(msg=dns_query.query(7, name, kind) + behind, protocol=protocol)
         query = self.external.unary_unary(f"/{package}.DNSService/Query")
         answer = query(asked.SerializeToString(), timeout=STEP)
         return dns_query.reply(7, message(f"{package}.QueryResponse").FromString(answer).msg)
@@ -133,6 +133,13 @@ class Services(unittest.TestCase):
         self.assertEqual(self.speaker.call("ConfigEntry.Apply", pack(Inside([entry["Kind"], {"Entry": entry, "Op": "upsert"}])))[0], "")
         for name in "web.ingress.consul", "v1.web.ingress.dc1.consul":
             self.assertEqual([record.data for record in self.ask(name, dns_query.A).answers], ["10.0.0.2"])
+
+    def test_no_query_waits_that_is_longer_than_dns_allows(self):
+        self.register()  # there is a leader
+        self.assertEqual(self.ask("none.node.consul", dns_query.A, behind=bytes(65_000)).code, 3)
+        with self.assertRaises(grpc.RpcError) as refused:
+            self.ask("none.node.consul", dns_query.A, behind=bytes(66_000))
+        self.assertEqual(refused.exception.code(), grpc.StatusCode.RESOURCE_EXHAUSTED)
 
     def test_names_keep_no_other_read_waiting(self):
         self.write("Txn.Apply", Ops=[{"Node": {"Verb": "set", "Node": {"Node": f"n{at}", "Address": "10.0.0.1"}}} for at in range(500)])

@@ -17,6 +17,9 @@ constexpr std::size_t kUdpBytesMax = 512;
 constexpr std::size_t kTcpBytesMax = 65'535;
 constexpr std::size_t kUdpAnswersMax = 3;
 
+// A request waits for the one thread: the longest query, and protobuf around it.
+constexpr std::size_t kRequestMax = kTcpBytesMax + 16;
+
 std::string answer(Server& server, const dns::Query& query, Protocol protocol) {
   dns::Reply reply;
   reply.code = dns::Code::ServerFailure;
@@ -51,7 +54,7 @@ Task<GrpcResult<QueryResponse>> ask(Server& server, const GrpcCall& call, QueryR
 } // namespace
 
 GrpcService name_service(Server& server) {
-  GrpcMethods methods;
+  GrpcMethods methods{kRequestMax};
   methods.unary<QueryRequest, QueryResponse>(
       "Query", [&server](GrpcCall& call, QueryRequest request) {
         return ask(server, call, std::move(request));
