@@ -183,6 +183,20 @@ class Archives(Clustered):
             self.assertEqual(silent.recv(1), b"")
         self.assertEqual(held(member), {"a/key": VALUE})
 
+    def test_a_follower_that_stops_tells_of_no_restore_that_it_has_not_passed_on(self):
+        members = self.cluster(2)
+        until(lambda: put(members[0].at, "a/key", b"1"), "a leader")
+        follower = next(member for member in members if not member.server.metrics()["switchyard_raft_leader"])
+        request = b"\x05" + pack({"Op": RESTORE}) + b"no archive"
+        with socket.create_connection(split(follower.at), LIMIT) as client:
+            client.sendall(request[:2])
+            catalog = lambda: next(each for each in follower.server.status()["plugins"] if each["name"] == "catalog")  # noqa: E731
+            until(lambda: catalog()["connections"] == 1, "the plugin has it")
+            follower.server.signal(signal.SIGTERM)
+            until(lambda: catalog()["state"] == "draining", "it dials no more")
+            client.sendall(request[2:])
+            self.assertNotEqual(decode(client.recv(4096))[0]["Error"], b"")
+
     def test_who_asks_during_a_swap_gets_an_archive(self):
         (member,) = self.cluster(1)
         until(lambda: put(member.at, "a/key", b"1"), "a leader")

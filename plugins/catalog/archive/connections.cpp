@@ -187,7 +187,8 @@ void ArchiveConnections::dialled(
   const std::unique_ptr<Dialled> dialled{static_cast<Dialled*>(context)};
   auto& self = dialled->connections;
   if (status != SY_OK) {
-    const std::string why = error == nullptr ? "" : static_cast<const char*>(error->text);
+    std::string why = error == nullptr ? "" : static_cast<const char*>(error->text);
+    if (why.empty()) why = "the leader was not dialled: " + to_error_code(status).message();
     dialled->line.set_exception(std::make_exception_ptr(Failure{status, why}));
     return;
   }

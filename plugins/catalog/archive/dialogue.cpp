@@ -272,7 +272,7 @@ snapshot::Result<snapshot::Meta> Dialogue::unpack(StateFile& file) {
 
 void Dialogue::refuse(std::string_view why) {
   consul::SnapshotResponse response;
-  response.error = why;
+  response.error = why.empty() ? "failed" : why; // none means success
   answer(response);
 }
 
