@@ -42,6 +42,20 @@ def files(archive):
     return found
 
 
+def with_records(archive, records):
+    """`archive` with more at the end of its state."""
+    content = files(archive)
+    content["state.bin"] += records
+    content["meta.json"] = json.dumps(json.loads(content["meta.json"]) | {"Size": len(content["state.bin"])}).encode()
+    content["SHA256SUMS"] = "".join(f"{hashlib.sha256(data).hexdigest()}  {name}\n" for name, data in content.items()).encode()
+    tar = b""  # tarfile would fill its last record, which no server takes
+    for name, data in content.items():
+        entry = tarfile.TarInfo(name)
+        entry.size = len(data)
+        tar += entry.tobuf() + data + bytes(-len(data) % tarfile.BLOCKSIZE)
+    return gzip.compress(tar + bytes(2 * tarfile.BLOCKSIZE), compresslevel=1)
+
+
 def keys(state):
     """{key: value} of a state."""
     _, at = decode(state)
@@ -167,6 +181,17 @@ class Archives(Clustered):
         self.assertEqual(held(member), {"a/key": VALUE, "another": b"1"})
         self.assertEqual(ask(member.at, body=archive, Op=RESTORE)[0]["Error"], b"")
         member.server.wait_for_line("has put an archive in the place of the cluster's state")
+
+    def test_no_archive_fills_the_disk(self):
+        disk = self.enterContext(tempfile.TemporaryDirectory(prefix="sy-disk-"))
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=32m", "none", disk], capture_output=True, timeout=LIMIT).returncode:
+            self.skipTest("only root can mount")
+        self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=True, timeout=LIMIT)
+        (member,) = self.cluster(1, catalog={"data_dir": f"{disk}/catalog"})
+        until(lambda: put(member.at, "a/key", b"1"), "a leader")
+        _, archive = ask(member.at)
+        self.assertIn(b"half of what is free", ask(member.at, with_records(archive, bytes(40 << 20)), Op=RESTORE)[0]["Error"])
+        self.assertEqual(ask(member.at, archive, Op=RESTORE)[0]["Error"], b"")
 
     def test_the_file_of_another_plugin_is_called_so(self):
         (member,) = self.cluster(1)

@@ -26,6 +26,9 @@ constexpr std::chrono::nanoseconds kLeaderPatience = std::chrono::minutes{10};
 // How long a client may go on sending what nobody wants, before it reads why.
 constexpr std::chrono::seconds kLeaveLimit{10};
 
+constexpr const char* kNoRoom = "unpacked, the archive takes more than half of what is free in the "
+                                "catalog's data_dir on the leader";
+
 /// What an archive says of `state`. Consul has the term of the last command there; it has no
 /// meaning to who restores. Nothing while raft is being replaced.
 std::optional<snapshot::Meta>
@@ -262,6 +265,8 @@ snapshot::Result<snapshot::Meta> Dialogue::unpack(StateFile& file) {
       const auto step = reader.read(piece, state);
       if (!step) return step.error();
       file.append(std::span{state}.first(step->given));
+      // A state is to be made of it; and on a full disk the one that there is takes no command.
+      if (file.room() < file.size()) throw Failure{SY_LIMIT, kNoRoom};
       piece = piece.subspan(step->taken);
       more = !piece.empty() || step->given != 0;
     }

@@ -2,6 +2,8 @@
 
 #include <plugins/catalog/archive/state_file.hpp>
 
+#include <sys/statvfs.h>
+
 #include <cerrno>
 #include <cstdlib>
 #include <fcntl.h>
@@ -37,6 +39,12 @@ void StateFile::append(std::span<const std::byte> bytes) {
     bytes = bytes.subspan(static_cast<std::size_t>(written));
     size_ += static_cast<std::uint64_t>(written);
   }
+}
+
+std::uint64_t StateFile::room() const {
+  struct statvfs disk = {};
+  const auto known = ::fstatvfs(descriptor_, &disk) == 0 && disk.f_blocks != 0;
+  return known ? std::uint64_t{disk.f_bavail} * disk.f_frsize : UINT64_MAX;
 }
 
 std::size_t StateFile::read(std::uint64_t offset, std::span<std::byte> into) const {

@@ -23,6 +23,9 @@ public:
 
   [[nodiscard]] std::uint64_t size() const noexcept { return size_; }
 
+  /// Bytes that are free on its file system; the most there is where that does not tell.
+  [[nodiscard]] std::uint64_t room() const;
+
   /// The bytes from `offset` on, as many as `into` has room for; fewer only at the end.
   [[nodiscard]] std::size_t read(std::uint64_t offset, std::span<std::byte> into) const;
 
