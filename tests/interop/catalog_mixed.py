@@ -209,6 +209,11 @@ class Mixed(unittest.TestCase):
         for method in "Catalog.Register", "Catalog.Deregister":
             error, _ = self.ours.speaker.call(method, pack({"Datacenter": "dc1", "Node": "n1", "Address": "10.0.0.1", "PeerName": "there"}))
             self.assertEqual(error, "a server of the cluster is a Consul that does not know peers")
+        at = "{}:{}".format(*self.ours.process.address)
+        _, archive = catalog_archive.ask(at)
+        for record in b"\x16" + pack(body), b"\x00" + pack({"Node": "n1", "PeerName": "there"}), b"\x23" + pack(""):  # 35: a peering
+            answer, _ = catalog_archive.ask(at, catalog_archive.with_records(archive, record), Op=catalog_archive.RESTORE)
+            self.assertIn(b"is a Consul that does not know the peerings or exports", answer["Error"])
 
     def even_without_their_nodes(self):
         """Which a backup may lack as well. Their agents register them again in a minute or two."""

@@ -1,6 +1,5 @@
 #include <plugins/catalog/archive/connections.hpp>
 #include <plugins/catalog/archive/dialogue.hpp>
-#include <plugins/catalog/machine/image.hpp>
 #include <plugins/catalog/state/sessions.hpp>
 #include <proto/msgpack/extent.hpp>
 #include <proto/snapshot/archive_reader.hpp>
@@ -237,6 +236,9 @@ void Dialogue::restore() {
     refuse(why);
   };
   if (!meta) return fail(meta.error().sentence);
+  if (server_.has_consul_servers() && knows_of_peers(source_of(file)))
+    return fail("a server of the cluster is a Consul that does not know the peerings or exports in "
+                "this archive");
   const auto why = client_.wait(connections_.restore(file, meta->index));
   if (!why.empty()) return fail("Raft error when restoring snapshot: " + why);
   server_.host().log(
@@ -245,6 +247,19 @@ void Dialogue::restore() {
           std::to_string(meta->index));
   time_sessions();
   answer({});
+}
+
+/// Reads `file` for as long as the client's connection lasts.
+ImageSource Dialogue::source_of(const StateFile& file) const {
+  return [this,
+          &file,
+          memory = std::vector<std::byte>(kPieceBytes),
+          offset = std::uint64_t{0}]() mutable {
+    if (client_.ended()) throw Failure{SY_CANCELLED, "the connection has ended"};
+    const auto size = file.read(offset, memory);
+    offset += size;
+    return std::span{memory}.first(size);
+  };
 }
 
 /// The leader does so; the sessions are others now.

@@ -2,6 +2,7 @@
 
 #include <plugins/catalog/archive/line.hpp>
 #include <plugins/catalog/archive/state_file.hpp>
+#include <plugins/catalog/machine/image.hpp>
 #include <plugins/catalog/server.hpp>
 #include <proto/consul/snapshot.hpp>
 #include <proto/snapshot/meta.hpp>
@@ -40,6 +41,7 @@ private:
   void pass_on_answer(Line& leader, const std::string& address);
   void save();
   void restore();
+  [[nodiscard]] ImageSource source_of(const StateFile& file) const;
   void time_sessions();
   [[nodiscard]] snapshot::Result<snapshot::Meta> unpack(StateFile& file);
   void refuse(std::string_view why);

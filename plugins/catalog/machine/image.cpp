@@ -253,10 +253,15 @@ void take_coordinates(Transaction& transaction, std::span<const std::byte> objec
     coordinates::restore(transaction, coordinate);
 }
 
-void take_config_entry(Transaction& transaction, std::span<const std::byte> object) {
-  const auto request = consul::decode_config_entry_request(object, kStateLimits);
+consul::ConfigEntryRequest config_entry_in(std::span<const std::byte> object) {
+  auto request = consul::decode_config_entry_request(object, kStateLimits);
   if (!request) throw Failure{SY_INVALID, "a config entry of the snapshot does not decode"};
-  config_entries::restore(transaction, {request->kind, request->entry});
+  return *std::move(request);
+}
+
+void take_config_entry(Transaction& transaction, std::span<const std::byte> object) {
+  const auto request = config_entry_in(object);
+  config_entries::restore(transaction, {request.kind, request.entry});
 }
 
 void take(Transaction& transaction, const snapshot::Record& record, std::uint64_t last_index) {
@@ -307,18 +312,21 @@ void take(Transaction& transaction, const snapshot::Record& record, std::uint64_
   }
 }
 
-} // namespace
-
-void write_image(
-    const Snapshot& state, const std::function<void(std::span<const std::byte>)>& sink) {
-  Writer{state, sink}.write();
+bool is_of_peering(const snapshot::Record& record) {
+  switch (record.type) {
+  case RecordType::Register: return !object_in<consul::RegisterRequest>(record).peer_name.empty();
+  case RecordType::ConfigEntry: return config_entry_in(record.object).kind == "exported-services";
+  case RecordType::Peering:
+  case RecordType::PeeringTrustBundle:
+  case RecordType::PeeringSecrets: return true;
+  default: return false;
+  }
 }
 
-void read_image(
-    Store& store, std::uint64_t index, const std::function<std::span<const std::byte>()>& source) {
+/// `visit(record, index of the snapshot)`.
+template <class Visit>
+void each_record(const ImageSource& source, Visit visit) {
   snapshot::StateReader reader{kStateLimits};
-  auto transaction = store.begin();
-  std::size_t bytes = 0;
   for (auto piece = source(); !piece.empty(); piece = source()) {
     reader.feed(piece);
     for (;;) {
@@ -326,15 +334,38 @@ void read_image(
       if (!record)
         throw Failure{SY_INVALID, "the snapshot is damaged: " + record.error().message()};
       if (!*record) break;
-      take(transaction, **record, *reader.last_index());
-      bytes += (*record)->object.size();
-      if (bytes < kBatchBytes) continue;
-      store.commit(transaction, 0);
-      bytes = 0;
+      visit(**record, *reader.last_index());
     }
   }
   if (!reader.complete()) throw Failure{SY_INVALID, "the snapshot ends too early"};
+}
+
+} // namespace
+
+void write_image(
+    const Snapshot& state, const std::function<void(std::span<const std::byte>)>& sink) {
+  Writer{state, sink}.write();
+}
+
+void read_image(Store& store, std::uint64_t index, const ImageSource& source) {
+  auto transaction = store.begin();
+  std::size_t bytes = 0;
+  each_record(source, [&](const snapshot::Record& record, std::uint64_t last_index) {
+    take(transaction, record, last_index);
+    bytes += record.object.size();
+    if (bytes < kBatchBytes) return;
+    store.commit(transaction, 0);
+    bytes = 0;
+  });
   store.commit(transaction, index);
+}
+
+bool knows_of_peers(const ImageSource& source) {
+  bool found = false;
+  each_record(source, [&](const snapshot::Record& record, std::uint64_t) {
+    found |= is_of_peering(record);
+  });
+  return found;
 }
 
 } // namespace switchyard::catalog
