@@ -393,6 +393,7 @@ bool ClientChannel::Link::from_server(std::span<const std::byte> bytes) {
   using enum http2::ClientWalker::Fault;
   const auto* what = fault == TooLarge     ? "announces a message far beyond max_receive"
                      : fault == Compressed ? "compresses a message unasked"
+                     : fault == Metadata   ? "sends too much metadata"
                                            : "answers a call that it has not got";
   channel.environment_.host.log(
       SY_LOG_WARN, "closes a connection address=" + channel.address_ + " why=\"it " + what + '"');

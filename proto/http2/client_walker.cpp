@@ -1,9 +1,12 @@
 #include <proto/http2/client_walker.hpp>
+#include <proto/http2/limits.hpp>
 
 #include <algorithm>
 
 namespace switchyard::http2 {
 namespace {
+
+constexpr Limits kLimits;
 
 /// DATA with any flag does too: gRPC takes no padding, and a server ends with trailers.
 bool ends_call(const Header& header) noexcept {
@@ -76,6 +79,15 @@ void ClientWalker::on_server_header(const Header& header) {
   if (header.type == FrameType::Data && header.stream > last_stream_) fault_ = Fault::Unasked;
   if (header.type == FrameType::GoAway) gone_away_ = true;
   if (header.type == FrameType::Headers && open_.contains(header.stream)) answered_ = true;
+  if (header.type == FrameType::Headers) {
+    block_bytes_ = header.length;
+    continuations_ = 0;
+  } else if (header.type == FrameType::Continuation) {
+    block_bytes_ += header.length;
+    ++continuations_;
+  }
+  if (block_bytes_ > kLimits.header_block_bytes_max || continuations_ > kLimits.continuations_max)
+    fault_ = Fault::Metadata;
 }
 
 void ClientWalker::on_server_data(

@@ -18,6 +18,7 @@ public:
     TooLarge,   ///< a message is announced with more than `message_max` bytes
     Compressed, ///< a message is, and the client has offered no compression
     Unasked,    ///< there is an answer on a stream that the server cannot know of yet
+    Metadata,   ///< a header block is beyond what Limits allows a client
   };
 
   explicit ClientWalker(std::uint32_t message_max) noexcept : message_max_{message_max} {}
@@ -65,6 +66,8 @@ private:
   Direction server_;
   std::map<std::uint32_t, Message> open_;
   std::uint32_t last_stream_ = 0; ///< that the client has opened
+  std::size_t block_bytes_ = 0;   ///< of the server's last header block
+  std::size_t continuations_ = 0; ///< of the same
   std::optional<Fault> fault_;
   bool answered_ = false;
   bool gone_away_ = false;

@@ -18,7 +18,7 @@ Bytes carrying(std::uint32_t stream, std::initializer_list<int> payload, std::ui
   return bytes;
 }
 
-TEST(Http2ClientWalker, JudgesMessagesByTheirPrefix) {
+TEST(Http2ClientWalker, JudgesByWhatIsAnnounced) {
   const auto largest = carrying(1, {0, 0, 0, 1, 0});
   const auto larger = carrying(1, {0, 0, 0, 1, 1});
 
@@ -41,6 +41,13 @@ TEST(Http2ClientWalker, JudgesMessagesByTheirPrefix) {
       {"on a stream that is not open yet", carrying(5, {0}), Fault::Unasked},
       {"behind its trailers", headers(1, kEndHeaders | kEndStream) + larger, {}},
       {"behind its reset", rst_stream(1) + larger, {}},
+      {"the longest header blocks",
+       2 * (headers(1, 0, 16'384) + continuation(1, kEndHeaders, 16'384)),
+       {}},
+      {"a longer one",
+       headers(1, 0, 16'384) + continuation(1, kEndHeaders, 16'385),
+       Fault::Metadata},
+      {"one in three frames", headers(1, 0) + 2 * continuation(1, 0), Fault::Metadata},
   };
 
   for (const auto& c : cases) {
