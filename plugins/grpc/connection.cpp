@@ -352,8 +352,10 @@ void Connection::ran_out(void* self) {
   connection.end_timer_ = nullptr;
   if (connection.finish_ || connection.inward_.ended) {
     connection.end();
-  } else if (connection.walker_.open_streams() == 0 && connection.outward_.writing.empty()) {
-    // What is still written, perhaps an answer, comes before.
+  } else if (
+      connection.walker_.open_streams() == 0 && connection.walker_.may_insert() &&
+      connection.outward_.writing.empty()) {
+    // What is still read from gRPC or written, perhaps the end of an answer, comes before.
     if (connection.may_say()) {
       connection.say_goaway(connection.walker_.last_stream(), http2::ErrorCode::NoError, {});
     }
