@@ -323,11 +323,15 @@ void Connection::finish_write(sy_status status, std::size_t transferred) {
 }
 
 sy_status Connection::shutdown_write() {
-  write_shut_ = true;
+  // A second SSL_shutdown() reads, and fails at what the peer still has to say.
+  return std::exchange(write_shut_, true) ? SY_OK : say_end();
+}
+
+sy_status Connection::say_end() {
   if (tls_ == nullptr || tls_->say_goodbye())
     return ::shutdown(socket(), SHUT_WR) == 0 ? SY_OK : SY_CLOSED;
   descriptor_.async_wait(Descriptor::wait_write, [self = Ptr{this}](boost::system::error_code) {
-    if (!self->closed_) self->shutdown_write();
+    if (!self->closed_) self->say_end();
   });
   return SY_OK;
 }

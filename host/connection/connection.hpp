@@ -187,6 +187,7 @@ private:
 
   Connection(ConnectionOwner& owner, ConnectionLimit::Slot slot, std::uint64_t id);
 
+  sy_status say_end();
   void end(CloseReason reason);
   [[nodiscard]] bool broke_elsewhere();
   void emptied();

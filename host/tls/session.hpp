@@ -44,7 +44,8 @@ public:
   /// Whether read() has clear bytes, or the peer's close_notify, without asking the socket.
   [[nodiscard]] bool has_pending() const noexcept;
 
-  /// Says close_notify once. False: the socket is full, and it is to be called again.
+  /// Says close_notify. False: the socket is full, and it is to be called again. A call after true
+  /// reads what has come, and drops it.
   bool say_goodbye() noexcept;
 
   /// From now on say_goodbye() says nothing: what was written is not all there should have been.

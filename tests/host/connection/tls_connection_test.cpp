@@ -102,6 +102,21 @@ TEST_F(TlsConnectionTest, SaysGoodbyeBehindWhatFillsTheSocket) {
   EXPECT_EQ(reader.got.size(), text.size());
 }
 
+TEST_F(TlsConnectionTest, LosesNothingByASecondHalfClose) {
+  Reader reader{server, 4};
+  fixture.run([&] {
+    const sy_bytes slice{"late", 4};
+    std::size_t written = 0;
+    EXPECT_EQ(client->try_write(&slice, 1, written), SY_OK);
+    EXPECT_EQ(client->shutdown_write(), SY_OK);
+    EXPECT_EQ(server->shutdown_write(), SY_OK);
+    EXPECT_EQ(server->shutdown_write(), SY_OK);
+    reader.go();
+  });
+  EXPECT_EQ(reader.ended.get_future().get(), SY_OK);
+  EXPECT_EQ(reader.got, "late");
+}
+
 TEST_F(TlsConnectionTest, LeavesTheNextOwnerOfItsSocketsNumberAloneOnceItIsSevered) {
   SocketPair others;
   fixture.run([&] {
