@@ -87,10 +87,8 @@ void ClientPool::dialled(
     server.session->start(waiting);
   } else {
     pool.forget(server);
-    // These would tell the caller that the method may have run.
-    const bool doubtful = status == SY_CANCELLED || status == SY_TIMED_OUT || status == SY_CLOSED;
     while (!waiting.empty())
-      waiting.front().finish(doubtful ? SY_REFUSED : status);
+      waiting.front().finish(SY_REFUSED); // whatever the reason, which is logged
   }
   loop.call_ended();
 }

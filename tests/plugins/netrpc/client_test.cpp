@@ -126,7 +126,7 @@ TEST_F(NetrpcClient, DialsWithWhatTheRequestSays) {
     EXPECT_EQ(dial.alpn, c.alpn);
     EXPECT_EQ(dial.address, "10.0.0.1:8300");
     EXPECT_EQ(dial.server_name, "server.dc1.consul");
-    dials.failed(dial, SY_REFUSED);
+    dials.failed(dial, SY_NOT_FOUND);
     EXPECT_EQ(asked.outcome().status, SY_REFUSED);
   }
 }

@@ -26,7 +26,7 @@ typedef struct sy_netrpc_client {
 
   /* Starts a call; everything in `request` is copied. `done` is called exactly once, never from
    * inside: SY_OK with the server's error text or reply; otherwise the call did not come to an
-   * answer. [any thread] */
+   * answer, and after SY_REFUSED nothing of it was sent. [any thread] */
   sy_status (*call)(
       void* provider,
       const sy_netrpc_request* request,
