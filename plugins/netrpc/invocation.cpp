@@ -61,8 +61,9 @@ void sy_netrpc_invocation::overdue(void* self) {
 
 void sy_netrpc_invocation::stop(sy_status status) {
   const Pointer kept{this};
+  const std::string_view error = is_linked() ? SY_NETRPC_NOT_SENT : ""; // it waits in some list
   if (session != nullptr) session->abandon(*this);
-  finish(status);
+  finish(status, switchyard::to_c(error));
 }
 
 void sy_netrpc_invocation::finish(sy_status status, sy_string error, sy_bytes reply) {

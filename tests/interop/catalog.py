@@ -314,6 +314,19 @@ class Catalog(Clustered):
         error, _ = self.passed_to_a_frozen_leader("KVS.Apply", {"Op": "set", "DirEnt": {"Key": "any"}})
         self.assertEqual(error, "rpc error making call: leadership lost while committing log")
 
+    def test_but_for_those_that_have_not_left(self):
+        write, many = {"Op": "set", "DirEnt": {"Key": "any"}}, 400
+
+        def write_more(follower):
+            session = wire.Yamux(self.enterContext(wire.dial(follower.server.address)))
+            for _ in range(many):
+                session.open(wire.request(1, "KVS.Apply", pack(write)))
+            answers = (frame.payload for frame in iter(session.read, None) if frame.payload)
+            errors = [decode(next(answers))[0]["Error"] for _ in range(many)]
+            self.assertLessEqual(many - errors.count(b""), 256 + 32, "streams that may wait for an ACK, and those that were idle")
+
+        self.passed_to_a_frozen_leader("KVS.Apply", write, write_more)
+
     def test_nor_do_those_of_a_version_that_was_replaced(self):
         def swap(follower):
             command("plugin", "swap", "catalog", "--socket", follower.server.socket)

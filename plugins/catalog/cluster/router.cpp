@@ -176,15 +176,17 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
   lock.unlock();
   const bool recalled = noted && noted.mapped().recalled && !noted.mapped().cancelled;
   auto& call = *forward->call;
+  const auto text = view(error);
+  // Nobody was reached, or netrpc drains.
+  const bool not_sent = status == SY_REFUSED || (status != SY_OK && text == SY_NETRPC_NOT_SENT);
   if (status == SY_CANCELLED) {
-    if (!forward->terms.read)
+    if (!forward->terms.read && !(recalled && not_sent))
       return recalled ? call.fail(std::string{kHop}.append(kLeadershipLost)) : call.abandon();
     if (self.ended_ || (forward->hurried && !recalled) || !call.awaited()) return;
     if (!recalled) call.hurry();
     call.hold_anew();
     return self.again(forward->call, std::move(forward->terms), std::move(forward->here));
   }
-  const auto text = view(error);
   if (status == SY_INVALID) {
     return call.fail(std::string{kHop}.append("the leader's answer is damaged, or too large"));
   }
@@ -194,7 +196,6 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
     return call.fail(std::string{kHop}.append("the leader's answer did not come in time"));
   const bool no_leader = text.find(kNoLeader) != std::string_view::npos;
   if (status == SY_OK && text.empty()) return call.reply(view(reply));
-  const bool not_sent = status == SY_REFUSED; // nobody was reached, or netrpc drains
   if (no_leader || not_sent || (status != SY_OK && forward->terms.read)) {
     // A blocking query may have been held in another election, minutes ago.
     if (now - forward->sent > self.hold_ && now - call.first_forwarded() < forward->terms.patience)

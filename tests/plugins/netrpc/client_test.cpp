@@ -314,7 +314,7 @@ TEST_F(NetrpcClient, EndsACallThatIsCancelled) {
   call(dialling, "Slow.Get");
   const auto dial = dials.take();
   client().cancel(instance, dialling.invocation);
-  EXPECT_EQ(dialling.outcome().status, SY_CANCELLED);
+  EXPECT_EQ(dialling.outcome(), (Outcome{SY_CANCELLED, SY_NETRPC_NOT_SENT, ""}));
   dials.failed(dial, SY_REFUSED);
 
   Asked called;
@@ -322,7 +322,7 @@ TEST_F(NetrpcClient, EndsACallThatIsCancelled) {
   reach_ourselves();
   const auto held = slow.take();
   client().cancel(instance, called.invocation);
-  EXPECT_EQ(called.outcome().status, SY_CANCELLED);
+  EXPECT_EQ(called.outcome(), (Outcome{SY_CANCELLED, "", ""}));
   EXPECT_EQ(slow.cancelled(1).at(0), held.call);
   fail(held, "cancelled");
 }

@@ -10,6 +10,9 @@ extern "C" {
 
 #define SY_NETRPC_CLIENT "switchyard.netrpc.client/1"
 
+/* The `error` of a call that was cancelled, or whose time was up, before any of it was sent. */
+#define SY_NETRPC_NOT_SENT "not sent"
+
 typedef struct sy_netrpc_request {
   uint32_t struct_size;
   sy_dial_tls tls;       /* not INSECURE, behind which there is no yamux, nor OFFER */
