@@ -69,6 +69,8 @@ void ClientSession::abandon(sy_netrpc_invocation& invocation) {
     if (session().silent()) { // the request may be in the kernel's queue, and arrive much later
       retire();
       if (calls_ == 0 && queued_.empty()) end(SY_CLOSE_TIMED_OUT);
+    } else {
+      expect_answer(); // what was heard may have left before the request
     }
   }
   rest_if_unused();

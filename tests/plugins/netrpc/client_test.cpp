@@ -292,6 +292,24 @@ TEST_F(NetrpcClient, ResetsASilentSessionWithItsLastCall) {
   EXPECT_EQ(later.outcome().status, SY_OK);
 }
 
+TEST_F(NetrpcClient, AsksWhetherAServerIsThereWhenACallIsGivenUp) {
+  Asked asked[2];
+  call(asked[0]);
+  auto server = reach_test();
+  server.receive(1, request(1, "Status.Ping").size());
+  call(asked[1]);
+  settle();
+  server.send(1, response(1, "Status.Ping")); // the last that comes
+  asked[0].outcome();
+  advance(2 * kSecond);
+  client().cancel(instance, asked[1].invocation);
+  asked[1].outcome();
+  advance(2 * kSecond);
+  advance(10 * kSecond);
+  ASSERT_EQ(host.connections, 0);
+  EXPECT_EQ(host.closed(1).at(0), SY_CLOSE_TIMED_OUT);
+}
+
 TEST_F(NetrpcClient, WaitsOnlyASecondForAServerThatDoesNotClose) {
   Asked asked;
   call(asked);
