@@ -81,6 +81,9 @@ void ClientSession::abandon(sy_netrpc_invocation& invocation) {
 void ClientSession::begin_queued() {
   while (!queued_.empty() && !ending()) {
     auto& invocation = queued_.front();
+    // A server like this one ends a session in which more than that is on its way.
+    if (calls_ > 0 && unanswered_ + invocation.body.size() > loop().config.max_body_bytes)
+      return pass_queued_on();
     if (!idle_.empty()) {
       auto* stream = find(idle_.back());
       idle_.pop_back();
@@ -97,17 +100,22 @@ void ClientSession::begin_queued() {
     // Those on their way will be acknowledged; when too many are open, which may last, another
     // session takes the next.
     if (opened.error() == yamux::Error::BacklogFull) return;
-    retire();
-    Waiting others;
-    others.swap(queued_);
-    while (!others.empty()) {
-      auto& next = others.front();
-      others.pop_front();
-      next.session = nullptr;
-      pool_.submit(next);
-    }
-    rest_if_unused();
+    pass_queued_on();
   }
+}
+
+/// To another session.
+void ClientSession::pass_queued_on() {
+  retire();
+  Waiting others;
+  others.swap(queued_);
+  while (!others.empty()) {
+    auto& next = others.front();
+    others.pop_front();
+    next.session = nullptr;
+    pool_.submit(next);
+  }
+  rest_if_unused();
 }
 
 void ClientSession::send(Stream& stream, sy_netrpc_invocation& invocation) {
@@ -118,6 +126,8 @@ void ClientSession::send(Stream& stream, sy_netrpc_invocation& invocation) {
   append_request_header(stream.request, stream.seq, invocation.method());
   stream.request.insert(stream.request.end(), invocation.body.begin(), invocation.body.end());
   invocation.body = std::vector<std::byte>{};
+  stream.asked = stream.request.size();
+  unanswered_ += stream.asked;
   write_on(stream);
   expect_answer();
 }
@@ -173,8 +183,7 @@ void ClientSession::take_answer(Stream& stream, const Answer& answer, std::size_
   const auto all_sent = stream.request.empty();
   const auto all_well = all_sent && answer.error.empty() && answer.size == received;
   if (all_well && !retired_ && idle_.size() < kIdleStreamsMax) {
-    invocation = std::exchange(stream.invocation, nullptr);
-    --calls_;
+    invocation = take_call(stream);
     stream.body.reset();
     idle_.push_back(stream.id);
   } else {
@@ -221,10 +230,16 @@ ClientSession::Stream* ClientSession::find(std::uint32_t id) {
   return stream == streams_.end() ? nullptr : &*stream;
 }
 
+/// Null when it is idle.
+sy_netrpc_invocation::Pointer ClientSession::take_call(Stream& stream) {
+  if (stream.invocation) --calls_;
+  unanswered_ -= std::exchange(stream.asked, 0);
+  return std::exchange(stream.invocation, nullptr);
+}
+
 /// Takes a stream off the list; returns the call it had.
 sy_netrpc_invocation::Pointer ClientSession::forget(Stream& stream) {
-  auto invocation = std::move(stream.invocation);
-  if (invocation) --calls_;
+  auto invocation = take_call(stream);
   std::erase(idle_, stream.id);
   std::swap(stream, streams_.back());
   streams_.pop_back();

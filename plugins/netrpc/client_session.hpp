@@ -21,7 +21,7 @@ public:
   /// Begins with `waiting`. The session may be gone afterwards.
   void start(Waiting& waiting);
 
-  /// Sends a call; when no stream can be opened any more, through another session. This one may be
+  /// Sends a call; when this one has all that it can, through another session. This one may be
   /// gone afterwards.
   void run(sy_netrpc_invocation& invocation);
 
@@ -35,6 +35,7 @@ private:
     std::uint64_t seq = 0;
     std::vector<std::byte> request = {}; ///< until all of it is put out
     std::size_t sent = 0;
+    std::size_t asked = 0;                    ///< bytes of the whole request
     std::vector<std::byte> answer = {};       ///< what has come of it, when that is not all
     std::optional<msgpack::Extent> body = {}; ///< how far its body is known
   };
@@ -63,6 +64,7 @@ private:
   void after_receive() override { begin_queued(); }
 
   void begin_queued();
+  void pass_queued_on();
   void send(Stream& stream, sy_netrpc_invocation& invocation);
   void write_on(Stream& stream);
   [[nodiscard]] boost::system::result<std::optional<Answer>>
@@ -71,6 +73,7 @@ private:
   void discard(Stream& stream);
   void lose(Stream& stream, sy_status status);
   [[nodiscard]] Stream* find(std::uint32_t id);
+  [[nodiscard]] sy_netrpc_invocation::Pointer take_call(Stream& stream);
   [[nodiscard]] sy_netrpc_invocation::Pointer forget(Stream& stream);
   void retire();
   void rest_if_unused();
@@ -81,6 +84,7 @@ private:
   std::vector<std::uint32_t> idle_; ///< the one used last at the end
   Waiting queued_;                  ///< for a stream
   std::size_t calls_ = 0;           ///< with a stream
+  std::size_t unanswered_ = 0;      ///< bytes of their requests
   std::uint64_t next_seq_ = 1;
   bool retired_ = false;
   Deadline unused_;

@@ -452,6 +452,29 @@ TEST_F(NetrpcClient, SendsAndTakesMoreThanAWindow) {
   EXPECT_TRUE(asked.outcome().reply == body);
 }
 
+class NetrpcClientOfSmallBodies : public NetrpcClient {
+  void SetUp() override { bring_up(R"({"max_body_bytes": 1100000})"); }
+};
+
+TEST_F(NetrpcClientOfSmallBodies, AsksNoMoreInOneSessionThanAServerHolds) {
+  const auto body = std::string{"\xdb\x00\x08\x00\x00", 5}.append(0x80000, 'x');
+  auto large = to("127.0.0.1:8300", "Status.Ping");
+  large.body = {body.data(), body.size()};
+  Asked asked[10];
+  for (auto& each : asked)
+    call(each, large);
+  for (settle(); dials.waiting() != 0; settle())
+    reach_ourselves();
+  for (auto& each : asked)
+    EXPECT_EQ(each.outcome().status, SY_OK);
+
+  Asked later;
+  call(later, large);
+  settle();
+  ASSERT_EQ(dials.waiting(), 0U) << "what has been answered counts no more";
+  EXPECT_EQ(later.outcome().status, SY_OK);
+}
+
 TEST_F(NetrpcClient, QueuesCallsForWhichThereIsNoStream) {
   // 256 streams may wait for the server's ACK.
   std::deque<Asked> asked(300);
