@@ -82,6 +82,19 @@ Task<Outcome> Importer::deregister(std::vector<consul::DeregisterRequest> gone) 
   co_return co_await server_.propose(CommandType::Deregister, gone, unwanted_);
 }
 
+/// Deregisters instances of other services whose ids these take: they would inherit the checks.
+Task<Outcome> Importer::vacate(const std::vector<consul::RegisterRequest>& coming) {
+  std::vector<consul::DeregisterRequest> gone;
+  for (const auto& request : coming) {
+    co_await server_.pause({});
+    if (unwanted_()) co_return Outcome{SY_CANCELLED, "the stream has ended"};
+    const auto& service = *request.service;
+    if (server_.records().is_of_another(peer_, request.node, service.id, service.service))
+      gone.emplace_back(node_at(peer_, request.node)).service_id = service.id;
+  }
+  co_return co_await deregister(std::move(gone));
+}
+
 Task<Outcome> Importer::apply(peerstream::Exchange::Arrival arrival) {
   if (!restores_) restores_ = server_.records().restores();
   switch (arrival.key.kind) {
@@ -112,6 +125,7 @@ Task<Outcome> Importer::apply_service(std::string name, std::string content) {
     if (reply.nodes) before = *std::move(reply.nodes);
   }
   auto changes = difference(peer_, before, *message);
+  if (auto vacated = co_await vacate(changes.registrations); !vacated) co_return vacated;
   const auto outcome =
       co_await server_.propose(CommandType::Register, changes.registrations, unwanted_);
   if (!outcome) co_return outcome;

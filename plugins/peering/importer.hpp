@@ -39,6 +39,7 @@ private:
   Task<Outcome> apply_bundle(std::string content);
   Task<Outcome> apply_addresses(std::string content);
   Task<Outcome> deregister(std::vector<consul::DeregisterRequest> gone);
+  Task<Outcome> vacate(const std::vector<consul::RegisterRequest>& coming);
   Task<Outcome> amend(std::function<void(messages::Peering&)> change);
 
   Server& server_;

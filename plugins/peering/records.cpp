@@ -187,6 +187,25 @@ Records::Places Records::imported_places(std::string_view peer, std::string_view
   return places;
 }
 
+bool Records::is_of_another(
+    std::string_view peer,
+    std::string_view node,
+    std::string_view id,
+    std::string_view service) const {
+  bool found = false;
+  read([&](const CatalogReader& reader) {
+    const auto has = [&](std::string_view table, const std::string& key) {
+      return reader.get(
+          of_peer(peer, table),
+          key,
+          [](std::string_view, std::span<const std::byte>, std::uint64_t) {});
+    };
+    const auto place = below(node) + fold(id);
+    found = has("services", place) && !has("service-names", below(service) + place);
+  });
+  return found;
+}
+
 bool Records::has_other_services(
     std::string_view peer, std::string_view node, const std::set<std::string>& ids) const {
   bool found = false;

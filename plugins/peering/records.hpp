@@ -64,6 +64,13 @@ public:
 
   [[nodiscard]] Places imported_places(std::string_view peer, std::string_view service) const;
 
+  /// Whether an imported node has an instance `id` that is not one of `service`.
+  [[nodiscard]] bool is_of_another(
+      std::string_view peer,
+      std::string_view node,
+      std::string_view id,
+      std::string_view service) const;
+
   /// Whether an imported node has a service whose id is not among `ids`, which are in lower case.
   [[nodiscard]] bool has_other_services(
       std::string_view peer, std::string_view node, const std::set<std::string>& ids) const;

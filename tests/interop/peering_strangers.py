@@ -232,13 +232,26 @@ class Accepted(Peered):
         self.assertEqual(stranger.answer_to("0000000f", **web | {"Resource": resource(SERVICES)}), 0)
         self.assertEqual(self.here.imported("there"), {})
 
-    def test_what_cannot_be_read_in_one_answer_can_be_changed_and_removed(self):
+    def teller(self):
+        """What tells the instances of a service in a new stream."""
         stranger = self.open()
 
         def tell(name, instances):
             told = {"ResourceURL": SERVICES, "ResourceID": name, "operation": UPSERT, "Resource": resource(SERVICES, Nodes=instances)}
             self.assertEqual(stranger.answer_to("00000001", **told), 0)
 
+        return tell
+
+    def test_an_instance_inherits_no_check_with_its_id(self):
+        tell = self.teller()
+        tell("web", [instance("web", Checks=[{"Node": "far1", "CheckID": "up", "ServiceID": "web1", "Status": "critical"}])])
+        self.assertEqual(self.here.imported("there"), {"web1": ["critical"]})
+        tell("api", [instance("api") | {"Service": {"ID": "web1", "Service": "api"}}])
+        tell("web", [])
+        self.assertEqual(self.here.imported("there", "api"), {"web1": []})
+
+    def test_what_cannot_be_read_in_one_answer_can_be_changed_and_removed(self):
+        tell = self.teller()
         small = [instance("web") | {"Service": {"ID": f"web{number}", "Service": "web"}} for number in range(700)]
         tell("web", small)
         tell("db", [instance("db") | {"Node": {"Node": "far1", "Meta": {"large": "x" * 100_000}}}])
