@@ -147,8 +147,10 @@ Task<> Exporter::offer_service(peerstream::Exchange& exchange, std::string name,
     nodes.erase(std::remove_if(nodes.begin(), nodes.end(), undecodable), nodes.end());
     complain("instances with a text that is no UTF-8 are left out", name);
   }
-  // An instance that has had another name meanwhile may have left the service over there, too.
-  if (indexes.aside != known.indexes.aside) exchange.withdraw({Kind::Service, name});
+  // An instance that has had another name meanwhile may have left the service over there, too. So
+  // do all by a list without its name, which may overtake this.
+  const bool unlisted = known.typical && message.nodes().empty() && !exported_.names.contains(name);
+  if (unlisted || indexes.aside != known.indexes.aside) exchange.withdraw({Kind::Service, name});
   const auto size = message.ByteSizeLong();
   if (size > kMessageMax - kAround) { // the stream would end by it, again and again
     complain(
