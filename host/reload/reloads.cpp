@@ -439,6 +439,7 @@ Reloads::Reload::Fault Reloads::Reload::bring_up(Fresh& fresh) {
     if (done) done = generation.publish();
     return at(*fresh.wanted, done);
   }
+  reloads_.around.plugins.records.on_trial(*fresh.plugin, *fresh.wanted, next_.host);
   auto done = generation.stand_by();
   if (done && !fresh.hand_over) done = begin_work(*fresh.plugin, nullptr);
   if (done && !fresh.hand_over) done = prove(generation);
@@ -591,6 +592,8 @@ std::string Reloads::Reload::undo(const std::string& why, const std::shared_ptr<
       plugin.discard();
     }
   }
+  for (const auto& fresh : fresh_)
+    reloads_.around.plugins.records.withdrawn(fresh.wanted->name);
   return lost;
 }
 

@@ -28,7 +28,7 @@ struct SwapRecord {
   std::optional<KeptVersion> before;     ///< the one that served before it
   std::uint32_t crashes = 0;             ///< of `now`
   bool quarantined = false;              ///< `now` is not started any more; `before` is
-  std::optional<KeptVersion> on_trial{}; ///< a canary, or in its rollback window
+  std::optional<KeptVersion> on_trial{}; ///< from its start to the end of its rollback window
   bool rolled_back = false; ///< the operator has left `before` for `now`: no crash leads back there
   bool one_way = false; ///< `before` cannot go on from what `now` writes: nothing leads back there
 

@@ -235,14 +235,14 @@ KeptVersion SwapRecords::keep(const Instance& generation, std::string_view confi
 }
 
 void SwapRecords::on_trial(
-    const Generations& plugin,
-    const Instance& fresh,
-    const Instance& before,
-    const HostConfig& host) {
-  if (before.sha256() == fresh.sha256()) return;
-  const auto configured = configured_sha256(host, plugin.config());
+    const Generations& plugin, const PluginConfig& table, const HostConfig& host) {
+  const auto& before = plugin.serving();
+  const auto& fresh = *plugin.candidate();
+  if (before.state() != PluginState::Serving || before.sha256() == fresh.sha256()) return;
+  const auto configured = configured_sha256(host, table);
   auto trial = keep(fresh, configured);
   auto known = records_.find(plugin.name());
+  untried_[plugin.name()] = known == records_.end() ? std::nullopt : std::optional{known->second};
   if (known == records_.end() || in_use(known->second).sha256 != before.sha256()) {
     SwapRecord record{.now = keep(before, configured), .before = {}};
     known = records_.insert_or_assign(plugin.name(), std::move(record)).first;
@@ -254,7 +254,16 @@ void SwapRecords::on_trial(
   save();
 }
 
+void SwapRecords::withdrawn(const std::string& plugin) {
+  const auto former = untried_.extract(plugin);
+  if (!former) return;
+  records_.erase(plugin);
+  if (former.mapped()) records_.emplace(plugin, *former.mapped());
+  save();
+}
+
 std::string SwapRecords::taken_back(std::string_view plugin) {
+  untried_.erase(std::string{plugin});
   const auto found = records_.find(plugin);
   if (found != records_.end() && found->second.on_trial) {
     found->second.on_trial.reset();
@@ -267,6 +276,7 @@ std::string SwapRecords::taken_back(std::string_view plugin) {
 
 std::string SwapRecords::committed(
     const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back) {
+  untried_.erase(plugin.name());
   const auto& serving = plugin.serving();
   const auto configured = configured_sha256(host, plugin.config());
   if (before != nullptr && before->sha256() == serving.sha256()) {

@@ -59,13 +59,13 @@ public:
   /// A process before this one has crashed. A sentence about what that leads to, if to anything.
   [[nodiscard]] std::optional<std::string> crashed(const CrashRecord& crash);
 
-  /// `fresh` gets connections that `before` would have got, and is on trial until committed() or
-  /// taken_back().
-  void on_trial(
-      const Generations& plugin,
-      const Instance& fresh,
-      const Instance& before,
-      const HostConfig& host);
+  /// The candidate of `plugin` is about to run in this process. If it is to follow another version,
+  /// it is on trial until withdrawn(), taken_back() or committed(). `table` is the plugin's in the
+  /// file that the next start reads.
+  void on_trial(const Generations& plugin, const PluginConfig& table, const HostConfig& host);
+
+  /// It is refused before it has had a client: all is as before on_trial().
+  void withdrawn(const std::string& plugin);
 
   /// It was not good: what was before it is in use again. Returns as committed() what is in the
   /// place of the plugin's library: an upgrade may have exchanged that.
@@ -130,6 +130,7 @@ private:
   std::map<std::string, Original> owed_;         ///< copies that are to be made, by their paths
   std::set<std::string, std::less<>> unused_;    ///< plugins whose records overlay() has left
   std::set<std::string, std::less<>> installed_; ///< and those whose file is what was swapped in
+  std::map<std::string, std::optional<SwapRecord>> untried_; ///< records before on_trial()
   std::string unsaved_;
   bool pretends_ = false;
 };

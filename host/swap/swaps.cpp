@@ -157,7 +157,6 @@ private:
   OrRefusal<void> judge(bool last);
   [[nodiscard]] json::object line_of(std::string_view phase) const;
   void passed_one(SwapPhase phase);
-  void put_on_trial(const Instance& fresh, const Instance& before);
   void open_canary();
   void report_canary();
   void open_window();
@@ -187,7 +186,7 @@ private:
   Clock::time_point watched_;         ///< when the canary began, or the flip
   Account as_canary_;                 ///< what the window does not judge again
   std::chrono::microseconds flip_time_{0};
-  bool on_trial_ = false;             ///< in the records
+  bool judged_ = false;               ///< by its clients: as a canary, or in its window
   bool has_window_ = false;           ///< else it is recorded as committed from the flip on
   bool hung_ = false;                 ///< the new one does not return from health()
   std::optional<std::string> losses_; ///< that the flip has brought
@@ -227,7 +226,10 @@ OrRefusal<void> Swaps::Swap::perform() {
   case SwapPhase::Probe:
     tried_ = true;
     return try_out(swaps_.around, swaps_.around.config.swap, *candidate);
-  case SwapPhase::Start: return candidate->stand_by();
+  case SwapPhase::Start:
+    if (!rollback_)
+      swaps_.around.records.on_trial(plugin_, plugin_.config(), swaps_.around.config.host);
+    return candidate->stand_by();
   case SwapPhase::Activate: return begin_work(plugin_, exclusive_ ? &hand_over_ : nullptr);
   case SwapPhase::Health: return prove_well(*candidate);
   case SwapPhase::Answer:
@@ -299,15 +301,9 @@ void Swaps::Swap::passed_one(SwapPhase phase) {
   reply_.say(std::move(line));
 }
 
-/// A crash from now on is held against `fresh`.
-void Swaps::Swap::put_on_trial(const Instance& fresh, const Instance& before) {
-  swaps_.around.records.on_trial(plugin_, fresh, before, swaps_.around.config.host);
-  on_trial_ = true;
-}
-
 void Swaps::Swap::open_canary() {
   const auto [share, time] = canary_->terms();
-  put_on_trial(*plugin_.candidate(), plugin_.serving());
+  judged_ = true;
   canary_->begin(swaps_.around);
   watched_ = Clock::now();
   auto line = line_of("canary begun");
@@ -336,7 +332,7 @@ void Swaps::Swap::open_window() {
   // The disk knows it before the operator does.
   has_window_ = window.count() != 0;
   if (has_window_) {
-    put_on_trial(plugin_.serving(), *plugin_.warm());
+    judged_ = true;
   } else {
     commit(swaps_.around, plugin_, plugin_.warm(), rollback_);
   }
@@ -439,8 +435,13 @@ void Swaps::Swap::fail(SwapEvent event, const Refusal& why) {
     const auto followed = !reroute(swaps_.around);
     if (!keeps(*canary, followed) && event != SwapEvent::Ending) swaps_.depart(plugin_, *canary);
   }
-  if (on_trial_) revert(swaps_.around, plugin_);
-  end(withdraw(swaps_.around, plugin_, hand_over_, why));
+  const auto said = withdraw(swaps_.around, plugin_, hand_over_, why);
+  if (judged_) {
+    revert(swaps_.around, plugin_);
+  } else {
+    swaps_.around.records.withdrawn(plugin_.name());
+  }
+  end(said);
 }
 
 void Swaps::Swap::flip_back() {
@@ -460,7 +461,7 @@ bool Swaps::Swap::keeps(Instance& unwanted, bool followed) {
 
 /// A clause where the file that has failed in a trial is the configured one, as after an upgrade.
 std::string Swaps::Swap::left_for_the_next_start(const Refusal& why) const {
-  if (!tried_ || on_trial_ || why.code == ServerEnds || origin_.on_command || origin_.copy ||
+  if (!tried_ || judged_ || why.code == ServerEnds || origin_.on_command || origin_.copy ||
       !plugin_.config().swapped.empty())
     return {};
   const auto& serving = plugin_.serving();
@@ -483,7 +484,7 @@ void Swaps::Swap::end(const Refusal& why) {
       {"generation", generation_},
       {"version", version_},
       {"why", bad || verdict_.empty() ? why.text : verdict_}};
-  if (bad && on_trial_ && why.code != TakenBack)
+  if (bad && judged_ && why.code != TakenBack)
     swaps_.undone[&plugin_] = {generation_, plugin_.serving().generation()};
   for (const auto& leaving : plugin_.leaving()) { // one that was given up does not depart
     if (leaving->generation() == generation_) swaps_.note_forced(plugin_, *leaving);

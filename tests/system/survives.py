@@ -367,7 +367,7 @@ class Swapped(VersionCase):
 
 @unittest.skipIf(SANITIZED, "a sanitizer ends a process that crashes in its own way")
 class Crashes(VersionCase):
-    INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_crash_in_health")
+    INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_crash_in_health", "swapped_trap_in_activate", "swapped_unwell")
 
     def setUp(self):
         super().setUp()
@@ -451,6 +451,35 @@ class Crashes(VersionCase):
         self.assertIn("has crashed 1 time: it is quarantined", process.log)
         self.assertEqual(self.plugin()["sha256"], good)
         self.assertEqual(self.says(), b"good\n")
+        process.stop()
+
+    def crashes_before_the_answer_to(self, *words):
+        self.write()
+        process = self.start()
+        self.install(self.directory / "swapped_trap_in_activate.so", self.good.name)
+        self.addCleanup(Process([BINARY, *words, "--socket", self.socket]).kill)
+        self.assertEqual(process.wait(), -signal.SIGILL)
+        process = self.start()
+        self.assertIn("has crashed 1 time: it is quarantined", process.log)
+        self.assertEqual(self.says(), b"good\n")
+        process.stop()
+
+    def test_in_the_swap_itself_quarantine_at_once(self):
+        self.crashes_before_the_answer_to("plugin", "swap", "swapped")
+
+    def test_so_do_those_in_a_reload(self):
+        self.crashes_before_the_answer_to("reload")
+
+    def test_are_not_waited_for_of_what_was_refused(self):
+        self.write()
+        process = self.start()
+        self.swap(self.another("other.so"))
+        records = self.directory / "data/swapped.json"
+        before = records.read_text()
+        self.install(self.directory / "swapped_unwell.so", self.good.name)
+        for words in ("plugin", "swap", "swapped"), ("reload", "--discard"):
+            self.assertIn("the table is full", self.ask(*words, expected=1))
+            self.assertEqual(records.read_text(), before)
         process.stop()
 
     def test_of_a_canary_quarantine_it_at_once(self):

@@ -110,6 +110,8 @@ static sy_status activate(sy_instance* instance, sy_error* error) {
   (void)instance, (void)error;
 #if defined(CRASH_IN_ACTIVATE)
   raise(SIGKILL);
+#elif defined(TRAP_IN_ACTIVATE)
+  __builtin_trap();
 #endif
   return SY_OK;
 }
