@@ -507,6 +507,7 @@ OrRefusal<void> Reloads::Reload::hand_over(Fresh& fresh) {
   auto done = begin_work(*fresh.plugin, fresh.hand_over.get());
   if (done) done = prove(*fresh.generation, fresh.hand_over->pause());
   if (done) done = fresh.hand_over->in_time(next_.swap.pause);
+  if (done) reloads_.around.plugins.records.before_flip(*fresh.plugin);
   return done;
 }
 

@@ -42,6 +42,11 @@ std::string in_place(const SwapRecord& record) {
   return record.quarantined || !record.now.configured ? in_use(record).copy : std::string{};
 }
 
+bool is_one_way(const Instance& before, const Instance& after) {
+  return after.manifest()->exclusive &&
+         !common_format(after.manifest()->state, before.manifest()->state);
+}
+
 /// Of the file that plugins.toml names, as it is now: an upgrade may have exchanged it since a
 /// generation was loaded from there. Empty when a start would not take it.
 std::string configured_sha256(const HostConfig& host, PluginConfig plugin) {
@@ -254,6 +259,14 @@ void SwapRecords::on_trial(
   save();
 }
 
+void SwapRecords::before_flip(const Generations& plugin) {
+  if (!untried_.contains(plugin.name()) || !is_one_way(plugin.serving(), *plugin.candidate()))
+    return;
+  auto& record = records_.at(plugin.name());
+  record = {.now = *record.on_trial, .before = in_use(record), .one_way = true};
+  save();
+}
+
 void SwapRecords::withdrawn(const std::string& plugin) {
   const auto former = untried_.extract(plugin);
   if (!former) return;
@@ -288,8 +301,7 @@ std::string SwapRecords::committed(
         .rolled_back = rolled_back || goes_back(serving)};
     if (before != nullptr) {
       record.before = keep(*before, configured);
-      record.one_way = serving.manifest()->exclusive &&
-                       !common_format(serving.manifest()->state, before->manifest()->state);
+      record.one_way = is_one_way(*before, serving);
     }
     records_[plugin.name()] = std::move(record);
     save();
@@ -450,12 +462,17 @@ std::optional<std::string> SwapRecords::make_copies() {
 
 void SwapRecords::remove_copies_unneeded() const {
   std::vector<std::string> needed;
-  for (const auto& [plugin, record] : records_) {
+  const auto need = [&needed](const SwapRecord& record) {
     for (const auto& version : {std::optional{record.now}, record.before, record.on_trial}) {
       if (!version) continue;
       needed.push_back(version->copy);
       needed.push_back(version->copy + ".sig");
     }
+  };
+  for (const auto& [plugin, record] : records_)
+    need(record);
+  for (const auto& [plugin, record] : untried_) {
+    if (record) need(*record);
   }
   std::error_code ec;
   for (const auto& entry : fs::directory_iterator{data_dir_ + "/kept", ec}) {

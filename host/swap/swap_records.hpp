@@ -64,6 +64,9 @@ public:
   /// file that the next start reads.
   void on_trial(const Generations& plugin, const PluginConfig& table, const HostConfig& host);
 
+  /// It gets the clients next. Where that is one way, it is the version of the next start already.
+  void before_flip(const Generations& plugin);
+
   /// It is refused before it has had a client: all is as before on_trial().
   void withdrawn(const std::string& plugin);
 

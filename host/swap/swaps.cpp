@@ -249,6 +249,7 @@ OrRefusal<void> Swaps::Swap::flip() {
   if (auto late = hand_over_.in_time(swaps_.around.config.swap.pause); !late) return late;
   // Other plugins may have been swapped since the plan, and have taken a tag or lost an interface.
   if (auto fits = swaps_.around.plugins.fits(plugin_); !fits) return fits;
+  swaps_.around.records.before_flip(plugin_);
   losses_ = foresee_losses(plugin_, swaps_.around.plugins);
   watched_ = Clock::now();
   as_canary_ = account_of(*plugin_.candidate());

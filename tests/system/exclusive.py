@@ -243,6 +243,18 @@ class Exclusive(unittest.TestCase):
                 self.assertIn("has no version to go back to", command("plugin", "rollback", "exclusive", "--socket", server.socket, expected=1))
                 again.stop()
 
+    @unittest.skipIf(SANITIZED, "a sanitizer ends a process that crashes in its own way")
+    def test_nor_does_a_crash_at_the_first_client_that_was_held(self):
+        server = self.server()
+        self.addCleanup(server.scratch.cleanup)
+        self.addCleanup(server.kill)
+        swap = Process([BINARY, "plugin", "swap", "exclusive", self.directory / "exclusive_crash_in_serve.so", "--socket", server.socket])
+        self.addCleanup(swap.kill)
+        server.wait_for_line("exclusive takes over")
+        self.assertEqual(ask(server.address), b"")
+        server.wait()
+        self.assertIn("it is started again, for 1.0.0 cannot go on", command("check", "--config", server.file))
+
     def test_nor_does_a_copy_that_is_damaged(self):
         with self.server() as server:
             self.swap(server, "one_way")

@@ -135,7 +135,9 @@ static sy_status serve(sy_instance* self, uint32_t protocol, sy_connection* conn
   sy_bytes bytes = {line, 0};
   size_t written = 0;
   (void)protocol;
-#if defined(ANSWERS) || defined(NO_ANSWER)
+#if defined(CRASH_IN_SERVE)
+  __builtin_trap();
+#elif defined(ANSWERS) || defined(NO_ANSWER)
   { /* a trial connection is not counted */
     sy_connection_info info = {.struct_size = sizeof info};
     connection->api->describe(connection, &info);
