@@ -237,8 +237,7 @@ private:
   }
 
   sy_status drain(std::uint64_t deadline) {
-    // What the host has passed before it asked is the plugin's already.
-    on_each_lane([](ChildLane& lane) { lane.take_all(); });
+    on_each_lane([](ChildLane& lane) { lane.take_last(); });
     instance_services_.draining = true;
     instance_services_.cancel_dials();
     return make("drain()", [&] {

@@ -47,9 +47,7 @@ void ChildLane::take_all() {
   // While the host has not been told of one, it would give that one to another process as well.
   while (code_ != nullptr && untold_.empty()) {
     if (untaken_) {
-      auto next = *std::move(untaken_);
-      untaken_.reset();
-      take(next.passed, std::move(next.socket));
+      take_announced();
       continue;
     }
     auto received = channel_.receive();
@@ -58,12 +56,23 @@ void ChildLane::take_all() {
     // A host that has gone, or that is none: the main thread sees it as well, but this loop would
     // not rest until then.
     if (received.heard != Channel::Heard::Whole || passed == nullptr) std::_Exit(EXIT_FAILURE);
+    if (!takes_) continue; // in the channel its socket would outlive a close elsewhere
     untaken_.emplace(Untaken{*passed, std::move(received.descriptor)});
     tell(Taken{});
   }
 }
 
-void ChildLane::take(const Passed& passed, FileDescriptor socket) {
+void ChildLane::take_last() {
+  take_all();
+  takes_ = false;
+  if (!untaken_) return;
+  if (!std::holds_alternative<Taken>(untold_.front())) return take_announced();
+  untold_.pop_front();
+  untaken_.reset();
+}
+
+void ChildLane::take_announced() {
+  auto [passed, socket] = *std::exchange(untaken_, std::nullopt);
   if (!socket.open() || passed.protocol >= code_->manifest.protocols.size())
     return tell(PassedEnded{passed.id, CloseReason::AtCapacity}); // no descriptor was left for it
   const auto opened =

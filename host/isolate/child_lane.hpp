@@ -23,8 +23,9 @@ public:
   /// Begins to take connections for `code`, which outlives the loop.
   void serve(const ServedCode& code);
 
-  /// Takes everything that is there now.
-  void take_all();
+  /// Takes what is there now, and nothing after it: what the host has not been told of by then,
+  /// it gives to another generation.
+  void take_last();
 
 private:
   using Descriptor = boost::asio::posix::basic_stream_descriptor<Loop::Executor>;
@@ -36,7 +37,8 @@ private:
   };
 
   void wait();
-  void take(const Passed& passed, FileDescriptor socket);
+  void take_all();
+  void take_announced();
   void tell(const Message& message);
   void push();
 
@@ -44,6 +46,7 @@ private:
   Channel channel_;
   Descriptor readable_; ///< the same socket, for the reactor
   bool waiting_ = false;
+  bool takes_ = true;
   const ServedCode* code_ = nullptr;
   std::optional<Untaken> untaken_;
   std::deque<Message> untold_;                   ///< the host does not read, now

@@ -98,12 +98,16 @@ void Lane::cut(CloseReason reason) {
   }
   for (auto& [id, carried] : std::exchange(carried_, {}))
     sy_pump_stop(carried->pump, static_cast<sy_close_reason>(reason));
-  while (!sent_.empty()) { // the process has not seen them
+  take_back_sent();
+  expire();
+}
+
+void Lane::take_back_sent() {
+  while (!sent_.empty()) {
     sent_.back().until = Loop::Clock::now() + patience_;
     waiting_.push_front(std::move(sent_.back()));
     sent_.pop_back();
   }
-  expire();
 }
 
 void Lane::give_up_waiting() {
@@ -111,6 +115,12 @@ void Lane::give_up_waiting() {
     if (!give_anew_(*waiting.connection)) waiting.connection->close(CloseReason::Drained);
   }
   patience_over_.cancel();
+}
+
+void Lane::give_up_untaken() {
+  if (channel_ && hear() == Channel::Heard::Fault) fault_(Fault::Nonsense);
+  take_back_sent();
+  give_up_waiting();
 }
 
 void Lane::cut_carried() {
@@ -223,8 +233,7 @@ void Lane::ended(const PassedEnded& ended) {
 }
 
 void Lane::when_carried(std::function<void()> done) {
-  // The process may have taken some of which this has not heard.
-  if (channel_ && hear() == Channel::Heard::Fault) fault_(Fault::Nonsense);
+  give_up_untaken(); // it may also have taken some of which this has not heard
   if (carried_.empty()) return done();
   carried_out_ = std::move(done);
 }

@@ -57,12 +57,15 @@ public:
   /// Takes a connection of the `protocol`-th protocol in the manifest, as sy_plugin.serve.
   [[nodiscard]] sy_status take(std::uint32_t protocol, Connection& connection);
 
-  /// Calls `done`, perhaps inside, once everything is on the wire that the process has written
-  /// under TLS. Not any more once it is cut.
+  /// The process has drained. Calls `done`, perhaps inside, once everything is on the wire that it
+  /// has written under TLS. Not any more once it is cut.
   void when_carried(std::function<void()> done);
 
   /// Those that wait are given anew: no process of this generation comes for them.
   void give_up_waiting();
+
+  /// So are those that were sent and not taken: the process has said that it takes no more.
+  void give_up_untaken();
 
   /// Cuts what is still on its way to the wire: the time for a drain is over.
   void cut_carried();
@@ -95,6 +98,7 @@ private:
 
   [[nodiscard]] Channel::Sent send(Waiting& waiting) const;
   void send_waiting();
+  void take_back_sent();
   void taken(Waiting sent);
   void carry(Waiting sent);
   void ended(const PassedEnded& ended);

@@ -162,6 +162,7 @@ private:
   Backoff backoff_;
   std::optional<Clock::time_point> restart_at_;
   bool active_ = false; ///< a process that ends is started again
+  bool drains_ = false; ///< it was asked to, and has not said that it is done
   bool over_ = false;
   const FileDescriptor wake_; ///< readable when there is a wish
 };
@@ -353,6 +354,7 @@ Answer StandIn::carry_out(const Call& call, Clock::time_point until) {
       drained();
       return {};
     }
+    drains_ = true;
     break;
   default: break;
   }
@@ -363,6 +365,7 @@ Answer StandIn::carry_out(const Call& call, Clock::time_point until) {
   }
   auto answer = exchange(call, until);
   if (call.function == Function::Activate && answer.status == SY_OK) serve_now();
+  if (call.function == Function::Drain) on_each_lane([](Lane& lane) { lane.give_up_untaken(); });
   if (call.function == Function::AbortAll) on_each_lane([](Lane& lane) { lane.cut_carried(); });
   return answer;
 }
@@ -468,6 +471,7 @@ void StandIn::serve_now() {
 
 /// Of what the plugin has written last, the part under TLS may still be on its way to the wire.
 void StandIn::plugin_drained() {
+  if (!std::exchange(drains_, false)) return;
   const auto left = std::make_shared<std::atomic<std::size_t>>(lanes_.size());
   for (std::size_t at = 0; at < lanes_.size(); ++at) {
     on_lane(at, [this, left](Lane& lane) {

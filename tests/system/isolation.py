@@ -331,10 +331,10 @@ class Versions(VersionCase):
     INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_fail_in_init", "swapped_hang_in_init", "swapped_shout_in_init", "swapped_unwell",
                  "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve")
 
-    def write(self, limits=(), swap=(), **settings):
+    def write(self, host=(), limits=(), swap=(), **settings):
         settings = {"library": self.good, "isolation": "process", **settings}
         swap = {"window": self.window, **dict(swap)}
-        self.file.write_text(configuration(self.directory, limits=limits, swap=swap, plugins={"swapped": settings}))
+        self.file.write_text(configuration(self.directory, host=host, limits=limits, swap=swap, plugins={"swapped": settings}))
 
     def refused(self):
         process = Process([BINARY, "serve", "--config", self.file])
@@ -357,6 +357,27 @@ class Versions(VersionCase):
             self.assertTrue(settles(lambda: self.plugin()["connections"] == 1))
             self.ask("plugin", "swap", "swapped", self.another("next.so"))
             self.assertEqual(wire.read_to_end(connection), b"good\n")
+        process.stop()
+
+    def test_what_a_slow_process_has_not_taken_goes_to_the_next_version(self):
+        many = 700  # more than its channel holds
+        self.write(host={"loops": 1}, limits=PATIENT | {"connections_per_client": 2 * many, "control_timeout": "60s"})
+        process = self.start()
+        slow = self.plugin()["process"]["pid"]
+        freeze(slow)
+        clients = [self.enterContext(wire.dial(self.address)) for _ in range(many)]
+        for client in clients:
+            wire.send(client, bytes([SWAPPED]))
+        self.assertTrue(settles(lambda: self.plugin()["connections"] == many))
+        seen = len(process.lines)
+        self.addCleanup(Process([BINARY, "plugin", "swap", "swapped", "--socket", self.socket]).kill)
+        process.wait_for_line("serving .*generation=2", since=seen)
+        self.assertEqual(self.says(), b"good\n")
+        freeze(process.pid)  # so that it sends no more while the other one comes to its drain
+        os.kill(slow, signal.SIGCONT)
+        self.assertEqual(wire.read_exactly(clients.pop(0), 5), b"good\n")
+        process.signal(signal.SIGCONT)
+        self.assertEqual({wire.read_to_end(client) for client in clients}, {b"good\n"})
         process.stop()
 
     def test_a_swap_is_one_process_after_another(self):
