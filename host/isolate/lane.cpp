@@ -79,7 +79,6 @@ void Lane::open(Channel channel) {
     return;
   }
   ++opened_;
-  pushing_ = false;
   listen();
   send_waiting();
 }
@@ -98,8 +97,16 @@ void Lane::cut(CloseReason reason) {
   }
   for (auto& [id, carried] : std::exchange(carried_, {}))
     sy_pump_stop(carried->pump, static_cast<sy_close_reason>(reason));
+  if (std::exchange(pushing_, false)) wait_anew();
   take_back_sent();
   expire();
+}
+
+/// For a process that was there they have waited without a limit of their own.
+void Lane::wait_anew() {
+  const auto until = Loop::Clock::now() + patience_;
+  for (auto& waiting : waiting_)
+    waiting.until = until;
 }
 
 void Lane::take_back_sent() {
@@ -163,6 +170,8 @@ void Lane::send_waiting() {
             if (error || self->opened_ != opened || !self->channel_) return;
             self->pushing_ = false;
             self->send_waiting();
+            if (!self->pushing_) self->wait_anew();
+            self->expire();
           });
       return;
     }
@@ -245,6 +254,7 @@ void Lane::refuse(Connection& connection) {
 
 /// Gives up those that have waited for too long, and comes back for the next one.
 void Lane::expire() {
+  if (pushing_) return; // the process is only slow; watch() tells when it is stuck
   while (!waiting_.empty() && waiting_.front().until <= Loop::Clock::now()) {
     auto& connection = *waiting_.front().connection;
     waiting_.pop_front();

@@ -103,6 +103,7 @@ private:
   void carry(Waiting sent);
   void ended(const PassedEnded& ended);
   void refuse(Connection& connection);
+  void wait_anew();
   void expire();
   void watch(int looks_left);
   void listen();

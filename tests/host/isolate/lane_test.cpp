@@ -212,6 +212,7 @@ TEST_F(LaneTest, RefusesMoreThanCanWait) {
 }
 
 TEST_F(LaneTest, SendsOnOnceTheProcessReadsAgain) {
+  loop_.run([this] { lane_ = make_lane(0ms, 1h); }); // that patience is for a restart
   const auto process = start_process();
   std::vector<FileDescriptor> clients;
   constexpr std::size_t kMany = 400; // more than the socket of the channel holds
