@@ -83,6 +83,9 @@ public:
   /// counts as open until the owner hears ended_elsewhere().
   [[nodiscard]] Holdings go_elsewhere();
 
+  /// Its place under the limits, for who has it outlast the connection.
+  [[nodiscard]] ConnectionLimit::Slot release_slot() noexcept { return std::move(slot_); }
+
   /// Ends the connection, counts it under `reason` and gives up the owner's reference.
   void close(CloseReason reason);
 

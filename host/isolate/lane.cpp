@@ -97,6 +97,7 @@ void Lane::cut(CloseReason reason) {
   }
   for (auto& [id, carried] : std::exchange(carried_, {}))
     sy_pump_stop(carried->pump, static_cast<sy_close_reason>(reason));
+  deserted_.clear();
   if (std::exchange(pushing_, false)) wait_anew();
   take_back_sent();
   expire();
@@ -205,11 +206,12 @@ void Lane::carry(Waiting sent) {
   const auto inner = Connection::open(owner_, std::move(sent.inner).release(), {}, uncounted);
   if (!inner) return refuse(*sent.connection);
   (*inner)->set_within_process(); // as if: the other end is not far
-  auto carried =
-      std::make_unique<Carried>(Carried{*this, sent.passed.id, nullptr, std::move(sent.theirs)});
+  auto carried = std::make_unique<Carried>(Carried{
+      *this, sent.passed.id, nullptr, std::move(sent.theirs), sent.connection->release_slot()});
   const auto done = [](void* context) {
-    const auto& ended = *static_cast<const Carried*>(context);
+    auto& ended = *static_cast<Carried*>(context);
     auto& lane = ended.lane;
+    if (ended.theirs.open()) lane.deserted_.emplace(ended.id, std::move(ended.slot));
     lane.carried_.erase(ended.id);
     if (!lane.carried_.empty()) return;
     if (const auto told = std::exchange(lane.carried_out_, nullptr)) told();
@@ -224,6 +226,7 @@ void Lane::ended(const PassedEnded& ended) {
   const auto failed = ended.reason == CloseReason::Internal ||
                       ended.reason == CloseReason::Refused ||
                       ended.reason == CloseReason::AtCapacity;
+  if (deserted_.erase(ended.id) != 0 && failed) count_error(services_, ended.id);
   const auto held = passed_.extract(ended.id); // its place goes with it
   if (held.empty()) {                          // one that is carried, unless its client was faster
     const auto carried = carried_.find(ended.id);

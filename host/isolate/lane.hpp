@@ -94,6 +94,7 @@ private:
     /// The process's end, until that says that it has closed it: else its death would look like
     /// the end of an answer, and be passed on as close_notify.
     FileDescriptor theirs;
+    ConnectionLimit::Slot slot;
   };
 
   [[nodiscard]] Channel::Sent send(Waiting& waiting) const;
@@ -128,6 +129,8 @@ private:
   bool moved_ = false;                                             ///< since the last look
   std::unordered_map<std::uint64_t, Connection::Holdings> passed_; ///< by id
   std::unordered_map<std::uint64_t, std::unique_ptr<Carried>> carried_;
+  /// Of those whose clients have gone, and which the process still has.
+  std::unordered_map<std::uint64_t, ConnectionLimit::Slot> deserted_;
   std::function<void()> carried_out_; ///< who waits for the end of all of them
 };
 

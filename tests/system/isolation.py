@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`isolation = "process"`: a plugin in a process of its own serves as it does in the server's, and its end costs its own connections only."""
 
+import contextlib
 import ctypes
 import json
 import os
@@ -115,6 +116,26 @@ class Serving(unittest.TestCase):
                 connection.close()
             self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
             self.assertEqual(echo(server.address, STREAM), b"")
+
+    def test_and_under_tls_for_what_the_plugin_keeps_of_a_client_that_has_gone(self):
+        authority = Authority(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-isolation-"))) / "ca")
+        certificate, key = authority.issue("server")
+        tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
+        plugins = ECHO | {"swapped": {"library": VERSIONS / "swapped_leak_connections.so", "isolation": "process"}}
+        with Server(tls=tls, plugins=plugins, limits={"connections_per_client": 1, "drain_timeout": "1s"}) as server:
+
+            def served(tag):
+                with contextlib.suppress(OSError, Closed, wire.Refused), wire.dial(server.address) as clear:
+                    with wire.handshake(clear, client_context(authority)) as connection:  # which ends without a goodbye
+                        wire.send(connection, bytes([tag]) + b"x")
+                        return connection.recv(99)
+
+            for tag in STREAM, SWAPPED:  # the first one closes its own
+                self.assertTrue(settles(lambda: served(tag)))
+            self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
+            self.assertFalse(served(STREAM))
+            os.kill(plugin(server, "swapped")["process"]["pid"], signal.SIGKILL)
+            self.assertTrue(settles(lambda: served(STREAM)))
 
     def test_the_server_shows_what_it_counts(self):
         with Server(plugins=ECHO, limits=PATIENT) as server:
