@@ -291,8 +291,12 @@ struct Instance::State {
   void stay() {
     retained = true;
     if (services) {
-      services->give_up();
-      if (code->isolated() == nullptr) sever_connections(); // a process of its own drains
+      if (code->isolated() == nullptr) {
+        services->give_up();
+        sever_connections();
+      } else {
+        services->draining = true; // its process does, and what carries its TLS needs timers
+      }
       interfaces->cut_off();
     }
     if (code) code->stay();
