@@ -336,6 +336,7 @@ void run_isolated() {
   static_cast<void>(install_crash_box("/dev/null")); // its line goes to the host's log
   const SignalStack for_crashes;                     // this is the plugin's control thread
   ::fcntl(kIsolatedControl, F_SETFD, FD_CLOEXEC);
+  std::setvbuf(stdout, nullptr, _IOLBF, 0); // a pipe to the log: no line is to be lost in a crash
 
   auto request = parse_isolated_request(std::string{std::istreambuf_iterator<char>{std::cin}, {}});
   if (!request) {

@@ -401,6 +401,12 @@ class Versions(VersionCase):
         self.assertEqual({wire.read_to_end(client) for client in clients}, {b"good\n"})
         process.stop()
 
+    def test_a_line_that_it_prints_before_a_crash_is_in_the_log(self):
+        self.write(library=self.directory / "swapped_crash_in_serve.so")
+        process = self.start()
+        self.says()
+        process.wait_for_line("plugin.swapped: last words")
+
     def test_a_swap_is_one_process_after_another(self):
         self.write()
         process = self.start()

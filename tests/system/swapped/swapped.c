@@ -193,6 +193,7 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   const sy_bytes says = {SAYS, sizeof SAYS - 1};
   size_t written = 0;
 #if defined(CRASH_IN_SERVE)
+  (void)puts("last words");
   __builtin_trap();
 #elif defined(HANG_IN_SERVE)
   for (;;)
