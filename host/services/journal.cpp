@@ -150,6 +150,7 @@ struct Journal::State {
       sy_error* error) {
     std::vector<sy_registration*> gone;
     for (const auto& registration : before) {
+      if (registration->id != at.id) continue; // one provider may have several registrars
       if (std::ranges::find(registration->bound, at.provider) != registration->bound.end())
         gone.push_back(registration.get());
     }
@@ -202,7 +203,7 @@ struct Journal::State {
   }
 
   static void unbind(sy_registration& registration, const Registrar& from) {
-    if (std::erase(registration.bound, from.provider) == 0) return;
+    if (registration.id != from.id || std::erase(registration.bound, from.provider) == 0) return;
     from.table->unbind(from.provider, &registration);
   }
 

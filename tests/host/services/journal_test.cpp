@@ -128,6 +128,24 @@ TEST(Journal, UnbindsEarlyOnlyWhereCallsCanLast) {
   EXPECT_THAT(brief.answers(), IsEmpty());
 }
 
+TEST(Journal, KeepsTheRegistrarsOfOneProviderApart) {
+  Journal journal{60s};
+  Endpoints endpoints;
+  auto other = Endpoints::kTable;
+  other.exchange = nullptr; // asked, it would refuse
+  EXPECT_THAT(journal.attach("switchyard.test.other/1", &other, &endpoints), IsEmpty());
+  EXPECT_THAT(journal.attach(kId, &Endpoints::kTable, &endpoints), IsEmpty());
+  const int before = 0;
+  const int after = 0;
+  sy_registration* registration = nullptr;
+  ASSERT_EQ(add(journal, &before, "KV.Get", 1, &registration), SY_OK);
+
+  EXPECT_THAT(journal.not_exchangeable(&before), IsEmpty());
+  EXPECT_EQ(journal.exchange(&before, &after), std::nullopt);
+  EXPECT_THAT(endpoints.answers(), IsEmpty());
+  EXPECT_THAT(journal.remove_all(&before), IsEmpty());
+}
+
 TEST(Journal, WithholdsFromThoseWhoseCallsCanLastUntilTheExchange) {
   Journal journal{60s};
   Endpoints lasting;
