@@ -44,7 +44,7 @@ const Listening::Listener* Listening::find(const ListenerConfig& wanted) const {
 bool Listening::overlaps(const boost::asio::ip::tcp::endpoint& wanted) const {
   return std::ranges::any_of(listeners_, [&](const Listener& one) {
     const auto own = one.sockets.front()->local_endpoint();
-    return own.port() == wanted.port() &&
+    return own.protocol() == wanted.protocol() && own.port() == wanted.port() &&
            (own == wanted || own.address().is_unspecified() || wanted.address().is_unspecified());
   });
 }

@@ -80,6 +80,16 @@ TEST_F(Sockets, OfAnotherAddressAreTriedAlsoWhenThePortIsOurs) {
   }
 }
 
+TEST_F(Sockets, OfAnotherFamilyAreNeverOurs) {
+  const auto before = bind({listener("a", "127.0.0.1:0")});
+  const auto port = ':' + std::to_string(before.at(0, 0)->local_endpoint().port());
+  const auto other = bind({listener("other", "[::1]" + port)});
+  if (!problems.empty()) GTEST_SKIP() << problems.front();
+  Config next;
+  next.listeners = {listener("a", "[::]" + port)};
+  EXPECT_THAT(Listening::judge(next, before, {}), testing::SizeIs(1));
+}
+
 TEST(SameSockets, Table) {
   const struct {
     ListenerConfig a, b;
