@@ -136,6 +136,8 @@ int Acceptor::accept(net::ip::tcp::endpoint& peer) {
       ::accept4(socket_.native_handle(), peer.data(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
   if (socket < 0) return socket;
   peer.resize(size);
+  // One that came before share() has not inherited them.
+  if (queued_ == Queued::Shared && !emptied_) set_tcp_options(socket);
   accepted_.fetch_add(1, std::memory_order_relaxed);
   return socket;
 }
@@ -153,7 +155,7 @@ Acceptor::Queue Acceptor::accept_some(int limit) {
       continue;
     }
     switch (errno) {
-    case EAGAIN: return Queue::Empty;
+    case EAGAIN: emptied_ = true; return Queue::Empty;
     case EMFILE:
     case ENFILE:
     case ENOBUFS:

@@ -88,6 +88,7 @@ private:
 
   Descriptor socket_;
   const Queued queued_;
+  bool emptied_ = false; ///< the queue, once
   boost::asio::ip::tcp::endpoint local_endpoint_;
   const std::uint64_t descriptors_ = descriptors();
   int spare_ = -1; // given up for a moment to accept, and close, one connection too many

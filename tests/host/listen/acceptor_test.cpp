@@ -104,6 +104,24 @@ TEST_F(AcceptorTest, EmptiesItsQueueBeforeItCloses) {
     ::close(client);
 }
 
+TEST_F(AcceptorTest, GivesItsOptionsToWhoHasComeBeforeIt) {
+  const int shared = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+  ASSERT_EQ(::bind(shared, kAnyPort.data(), static_cast<socklen_t>(kAnyPort.size())), 0);
+  ASSERT_EQ(::listen(shared, 16), 0);
+  const int client = connect_to(local_endpoint(shared));
+  const auto acceptor = *Acceptor::share(loop, shared);
+  std::promise<int> accepted;
+  acceptor->start([&](Accepted one) { accepted.set_value(one.socket); }, {});
+  const int socket = accepted.get_future().get();
+  int on = 0;
+  socklen_t size = sizeof on;
+  EXPECT_EQ(::getsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, &size), 0);
+  EXPECT_EQ(on, 1);
+  on_loop([&] { acceptor->drain_and_close(); });
+  for (const int each : {socket, client, shared})
+    ::close(each);
+}
+
 TEST_F(AcceptorTest, LeavesASharedQueueToWhoeverComesNext) {
   const int shared = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
   ASSERT_EQ(::bind(shared, kAnyPort.data(), static_cast<socklen_t>(kAnyPort.size())), 0);
