@@ -42,6 +42,9 @@ constexpr std::chrono::milliseconds kAnsweredInHandOver{300};
 // How often calls that wait for another version, or for a leader to catch up, are looked after.
 constexpr std::chrono::milliseconds kLookInterval{10};
 
+// By then it is no swap of raft, and the followers have taken their reads elsewhere.
+constexpr std::chrono::seconds kLeadLost{2};
+
 // How long those who read may take to be done with a state that is closed.
 constexpr std::chrono::seconds kReadersLimit{2};
 
@@ -260,6 +263,9 @@ void Server::led(const sy_raft_leadership& leadership) {
     peers_.stop();
     tombstone_timer_.stop();
     observers_.lead(false); // also when it leads anew: until it has what another has committed
+    workers_.at(Workers::Clock::now() + kLeadLost, [this] { // it may never hear of a write again
+      if (!leadership_.leader().here) queries_.cancel_unless_stale();
+    });
   }
   if (leads) {
     peers_.start();

@@ -404,6 +404,18 @@ class Catalog(Clustered):
             behind.start()
             self.assertEqual(waits.result()[0], "")
 
+    def test_a_leader_that_is_cut_off_lets_no_watch_sleep_on(self):
+        leader = self.leader_of(members := self.cluster(2))
+        index = self.ask(leader, "KVS.Get", {"Key": "any"})["Index"]
+        blocked = lambda: leader.server.metrics()["switchyard_catalog_blocking_queries"]  # noqa: E731
+        watches = {stale: self.enterContext(wire.dial(leader.server.address)) for stale in (False, True)}
+        for stale, watch in watches.items():
+            wire.send(watch, bytes([wire.RPC]) + wire.request(1, "KVS.Get", pack({"Key": "any", "MinQueryIndex": index, "AllowStale": stale})))
+        until(lambda: blocked() == 2, "both wait")
+        next(member for member in members if member is not leader).kill()
+        until(lambda: blocked() == 1, "one of them is answered")
+        self.assertEqual(decode(watches[False].recv(4096))[0]["Error"], b"")
+
     def test_a_leader_without_a_majority_answers_no_consistent_read(self):
         members = self.cluster(3)
         leader = self.leader_of(members)

@@ -45,6 +45,7 @@ struct Queries::Query {
   CallPointer call;
   const sy_netrpc_call* id;
   std::uint64_t above;
+  bool stale;                     ///< any server may answer it
   std::uint64_t replacements = 0; ///< of the state, before it waits
   Evaluate evaluate;
   std::mutex mutex;
@@ -68,6 +69,7 @@ void Queries::begin(
   query->id = call->id();
   query->call = std::move(call);
   query->above = options.min_query_index;
+  query->stale = options.allow_stale;
   query->evaluate = std::move(evaluate);
   if (query->above != 0) {
     const std::lock_guard armed{query->mutex}; // its time may be over at once
@@ -154,14 +156,22 @@ void Queries::cancel(const sy_netrpc_call* call) {
   workers_.post([this, query] { run(query, true); });
 }
 
-void Queries::cancel_all(Workers::Clock::time_point until) {
-  std::vector<QueryPointer> all;
-  {
-    const std::lock_guard lock{mutex_};
-    for (const auto& [_, query] : waiting_)
-      all.push_back(query);
+void Queries::cancel_unless_stale() {
+  for (const auto& query : waiting()) {
+    if (!query->stale) workers_.post([this, query] { run(query, true); });
   }
-  for (const auto& query : all) {
+}
+
+std::vector<Queries::QueryPointer> Queries::waiting() {
+  std::vector<QueryPointer> all;
+  const std::lock_guard lock{mutex_};
+  for (const auto& [_, query] : waiting_)
+    all.push_back(query);
+  return all;
+}
+
+void Queries::cancel_all(Workers::Clock::time_point until) {
+  for (const auto& query : waiting()) {
     if (Workers::Clock::now() < until) {
       run(query, true);
     } else if (const std::lock_guard lock{query->mutex}; !query->done) {

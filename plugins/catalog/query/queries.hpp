@@ -50,6 +50,9 @@ public:
   /// The caller has gone or the server drains: answers with what is there.
   void cancel(const sy_netrpc_call* call);
 
+  /// As cancel, of those that want a leader's answer.
+  void cancel_unless_stale();
+
   /// As cancel, of every one; those that are left at `until` go to Hold.
   void cancel_all(Workers::Clock::time_point until);
 
@@ -57,6 +60,7 @@ private:
   struct Query;
   using QueryPointer = std::shared_ptr<Query>;
 
+  [[nodiscard]] std::vector<QueryPointer> waiting();
   void run(const QueryPointer& query, bool last);
   void leave(Query& query);
   void finish(Query& query);
