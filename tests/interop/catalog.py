@@ -288,6 +288,7 @@ class Catalog(Clustered):
         to_other = self.speaker(other)
         until(lambda: to_other.call("KVS.Apply", pack(write("later", "x")))[0] == "", "another one leads")
         until(lambda: self.ask(old, "KVS.Get", {"Key": "later"}).get("Entries"), "it asks that one")
+        until(lambda: self.ask(old, "Status.Leader", {}).decode() not in ("", old.at), "and names it")
 
     def passed_to_a_frozen_leader(self, method, request, meanwhile=lambda follower: None):
         members = self.cluster(3)

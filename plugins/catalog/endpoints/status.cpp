@@ -10,7 +10,9 @@ namespace {
 
 void leader(Server& server, const CallPointer& call, const consul::DCSpecificRequest& request) {
   if (!is_here(server, call, request.datacenter)) return;
-  reply_string(*call, server.leadership().leader().address);
+  const auto& told = server.leadership(); // between two commands, of which one may take long
+  const auto other = told.ever() ? server.router().other_leader() : std::string{};
+  reply_string(*call, other.empty() ? told.leader().address : other);
 }
 
 void peers(Server& server, const CallPointer& call, const consul::DCSpecificRequest& request) {
