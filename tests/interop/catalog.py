@@ -390,6 +390,21 @@ class Catalog(Clustered):
             command("plugin", "swap", plugin, "--socket", follower.server.socket)
             self.assertGreater(stale(follower)["LastContact"], before)
 
+        def asker(method, holds):
+            speaker = self.speaker(follower)
+            return Callers(lambda: self.assertTrue(holds(speaker.call(method, pack({"Key": "any", "AllowStale": True}))[1]), method), threads=1)
+
+        callers = (
+            asker("KVS.Get", lambda answer: answer["LastContact"] > before),
+            asker("Status.Peers", lambda answer: len(answer) == 3),
+            asker("Status.RaftStats", lambda answer: answer["LastTerm"] > 0),
+            asker("Coordinate.ListDatacenters", lambda answer: len(answer[0]["Coordinates"]) == 3),
+            asker("Operator.RaftGetConfiguration", lambda answer: len(answer["Servers"]) == 3),
+        )
+        for _ in range(SWAPS):  # nor is anything made up in the pause, in which raft tells nothing
+            command("plugin", "swap", "raft", "--socket", follower.server.socket)
+        self.assertEqual({error for each in callers for error in each.end()}, set())
+
     def test_a_call_that_waits_through_a_swap_is_answered_when_its_server_leads(self):
         members = self.cluster(3, catalog={"rpc_hold_timeout": "15s"})
         leader = self.leader_of(members)

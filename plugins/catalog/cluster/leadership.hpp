@@ -7,6 +7,7 @@
 #include <proto/consul/groups.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <mutex>
@@ -79,8 +80,15 @@ public:
       answer.known_leader = leader_.here || !leader_.address.empty();
       if (leader_.here) return;
     }
-    static_cast<void>(raft_.state(
-        [&](const sy_raft_state& state) { answer.last_contact = last_contact(state); }));
+    const auto now = Clock::now();
+    const auto status =
+        raft_.state([&](const sy_raft_state& state) { answer.last_contact = last_contact(state); });
+    if (status == SY_OK) {
+      heard_ = now - answer.last_contact;
+    } else { // raft is being swapped: rather too old than too young
+      const auto heard = heard_.load();
+      answer.last_contact = Clock::now() - heard;
+    }
   }
 
   /// True once there was a leader: what is here may be old, but is the cluster's.
@@ -121,6 +129,7 @@ private:
   mutable std::mutex mutex_;
   mutable Leader leader_;
   mutable Clock::time_point sure_until_;
+  mutable std::atomic<Clock::time_point> heard_{}; ///< a leader, as far as describe() has seen
   std::uint64_t caught_up_ = 0;
   bool closed_ = false;
   bool ever_ = false;

@@ -80,7 +80,7 @@ Router::Router(
 
 bool Router::is_here(const Terms& terms) const {
   if (!is_local(terms)) return false;
-  return (terms.read && terms.stale && leadership_.ever()) || leadership_.ready();
+  return terms.own || (terms.read && terms.stale && leadership_.ever()) || leadership_.ready();
 }
 
 bool Router::is_local(const Terms& terms) const {

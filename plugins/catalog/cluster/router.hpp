@@ -28,6 +28,7 @@ struct Terms {
   bool read = true;
   bool stale = false;                  ///< any server may answer it
   std::chrono::nanoseconds patience{}; ///< how long another server may take
+  bool own = false;                    ///< only this server answers it, whoever leads
 };
 
 /// Takes a call to the server that answers it: this one, or the leader. Source: Consul 1.8.7's
@@ -71,6 +72,11 @@ public:
   /// The call could not be answered here, as another server leads or none: decides again soon, for
   /// as long as calls are held.
   void again(CallPointer call, Terms terms, Here here);
+
+  /// The same for a call about this server that raft has no answer to now: it is being swapped.
+  void again_here(CallPointer call, Here here) {
+    again(std::move(call), {.datacenter = {}, .own = true}, std::move(here));
+  }
 
   /// Decides now about all that are held: there is a leader.
   void resume();

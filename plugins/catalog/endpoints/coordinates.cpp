@@ -36,12 +36,16 @@ void list_wan_coordinates(
   map.datacenter = server.config().datacenter;
   map.area_id = "wan";
   auto& servers = map.coordinates.emplace();
-  static_cast<void>(server.raft().state([&](const sy_raft_state& state) {
+  const auto status = server.raft().state([&](const sy_raft_state& state) {
     for (const auto& each : std::span{state.servers, state.server_count}) {
       const consul::NetworkCoordinate begin{0, 1.5, 1e-5, std::vector<double>(kDimensions)};
       servers.push_back({std::string{view(each.id)}, "", begin});
     }
-  }));
+  });
+  if (status != SY_OK) {
+    return server.router().again_here(
+        call, [&server](const CallPointer& at) { list_wan_coordinates(server, at, {}); });
+  }
   for (auto& each : servers)
     each.node = server.name_of(each.node);
   std::vector<std::byte> body;

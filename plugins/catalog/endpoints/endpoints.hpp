@@ -50,7 +50,7 @@ public:
   using Write =
       void (*)(Server& server, const CallPointer& call, Request& request, Router::Here here);
 
-  /// Answers at once, at any server.
+  /// Answers at any server.
   template <class Request>
   using Anywhere = void (*)(Server& server, const CallPointer& call, const Request& request);
 

@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::string_view kRaftProtocol = "3"; // servers have ids
 
-std::vector<consul::RaftServer> servers_of(const Server& server) {
+/// Nothing while raft is being swapped.
+std::optional<std::vector<consul::RaftServer>> servers_of(const Server& server) {
   std::vector<consul::RaftServer> servers;
   const auto status = server.raft().state([&](const sy_raft_state& state) {
     for (const auto& peer : std::span{state.servers, state.server_count}) {
@@ -27,7 +28,7 @@ std::vector<consul::RaftServer> servers_of(const Server& server) {
       one.voter = peer.voter != 0;
     }
   });
-  if (status != SY_OK) throw Refusal{"the replicated log is not available"};
+  if (status != SY_OK) return std::nullopt;
   for (auto& one : servers)
     one.node = server.name_of(one.id);
   return servers;
@@ -36,7 +37,9 @@ std::vector<consul::RaftServer> servers_of(const Server& server) {
 void raft_configuration(Server& server, const CallPointer& call, const consul::DCSpecificRequest&) {
   consul::RaftConfigurationResponse reply;
   reply.servers = servers_of(server);
-  reply_structure(*call, reply);
+  if (reply.servers) return reply_structure(*call, reply);
+  server.router().again_here(
+      call, [&server](const CallPointer& at) { raft_configuration(server, at, {}); });
 }
 
 /// `what` is the name of `field` in the sentence for one that is not there.
@@ -49,13 +52,15 @@ void remove_peer(
     std::string consul::RaftServer::*field,
     const std::string& wanted) {
   const auto servers = servers_of(server);
-  const auto found = std::ranges::find(servers, wanted, field);
-  if (found == servers.end()) {
+  const auto terms = terms_of_write(server, request.datacenter);
+  if (!servers) return server.router().again(call, terms, here);
+  const auto found = std::ranges::find(*servers, wanted, field);
+  if (found == servers->end()) {
     throw Refusal{
         std::string{what} + " " + bexpr::quote(wanted) +
         " was not found in the Raft configuration"};
   }
-  server.remove_peer(call, found->id, terms_of_write(server, request.datacenter), here);
+  server.remove_peer(call, found->id, terms, here);
 }
 
 void remove_by_address(

@@ -24,8 +24,8 @@ void peers(Server& server, const CallPointer& call, const consul::DCSpecificRequ
     for (const auto& peer : std::span{state.servers, state.server_count})
       writer.string(view(peer.address));
   });
-  if (status != SY_OK) writer.array(0);
-  call->reply(body);
+  if (status == SY_OK) return call->reply(body);
+  server.router().again_here(call, [&server](const CallPointer& at) { peers(server, at, {}); });
 }
 
 void raft_stats(
@@ -33,7 +33,7 @@ void raft_stats(
   consul::ServerStats stats;
   if (request.software) stats.software = "switchyard";
   stats.last_contact = "never";
-  static_cast<void>(server.raft().state([&](const sy_raft_state& state) {
+  const auto status = server.raft().state([&](const sy_raft_state& state) {
     if (state.role == SY_RAFT_LEADER) {
       stats.last_contact = "0";
     } else if (server.leadership().ever()) {
@@ -41,8 +41,10 @@ void raft_stats(
     }
     stats.last_term = state.term;
     stats.last_index = state.last_index;
-  }));
-  reply_structure(*call, stats);
+  });
+  if (status == SY_OK) return reply_structure(*call, stats);
+  server.router().again_here(
+      call, [&server, request](const CallPointer& at) { raft_stats(server, at, request); });
 }
 
 } // namespace
