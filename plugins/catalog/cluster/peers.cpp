@@ -62,12 +62,12 @@ void Peers::ask_all() {
     if (!leads_) return;
     workers_.cancel(next_);
     next_ = workers_.at(Workers::Clock::now() + kPeriod, [this] { ask_all(); });
+    if (peers.empty()) return; // raft is being swapped
     std::erase_if(seen_, [&](const auto& seen) {
       return std::ranges::find(peers, seen.first, &consul::ServerHealth::id) == peers.end();
     });
     std::erase_if(consuls_, [&](const std::string& id) {
-      return !peers.empty() &&
-             std::ranges::find(peers, id, &consul::ServerHealth::id) == peers.end();
+      return std::ranges::find(peers, id, &consul::ServerHealth::id) == peers.end();
     });
     for (auto peer : peers) { // or one that is silent would be missed until its call has failed
       peer.last_contact = kNever;
@@ -119,9 +119,10 @@ void Peers::note(
   peer.stable_since = consul::time_of(std::chrono::system_clock::now());
   {
     const std::lock_guard lock{mutex_};
-    if (!leads_) return;
-    auto& seen = seen_[peer.id];
-    if (seen.id == peer.id && seen.healthy == peer.healthy) peer.stable_since = seen.stable_since;
+    const auto listed = seen_.find(peer.id); // it may have been removed since it was asked
+    if (!leads_ || listed == seen_.end()) return;
+    auto& seen = listed->second;
+    if (seen.healthy == peer.healthy) peer.stable_since = seen.stable_since;
     seen = peer;
     if (stats) consuls_.erase(peer.id);
     if (stats && !peer.leader && stats->software.empty()) consuls_.insert(peer.id);
