@@ -296,17 +296,25 @@ void Server::begin_to_lead() {
       router_.resume();
       const auto machine = this->machine();
       if (!machine) return;
-      const auto state = machine->snapshot();
-      for (const auto& session : sessions::list(*state))
-        session_timers_.restart(session.id, session.ttl);
+      take_charge_of(*machine->snapshot());
       if (!looks_after_sessions_.exchange(true)) look_after_sessions(kSessionsSoon);
-      record_datacenter(*state);
       observers_.lead(true);
       if (!leadership_.ready()) observers_.lead(false); // it was lost meanwhile
     });
   };
   const auto status = raft_.verify(kOwnLimit, done);
   if (status != SY_OK) done({status, 0, {}, {}});
+}
+
+void Server::restored() {
+  configure_autopilot();
+  if (const auto machine = this->machine()) take_charge_of(*machine->snapshot());
+}
+
+void Server::take_charge_of(const Snapshot& state) {
+  for (const auto& session : sessions::list(state))
+    session_timers_.restart(session.id, session.ttl);
+  record_datacenter(state);
 }
 
 /// A session has no timer yet when its creation was answered to another version of the plugin, or

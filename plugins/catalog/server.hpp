@@ -61,6 +61,9 @@ public:
   sy_status
   propose(std::vector<std::byte> command, std::chrono::nanoseconds timeout, RaftOutcome::Done done);
 
+  /// This server leads, and an archive has taken the place of its state.
+  void restored();
+
   /// True when a server of the cluster is a Consul 1.8: a command that it does not know ends it.
   /// Such a server has an agent, which gives its node metadata; one of ours has none.
   [[nodiscard]] bool has_consul_servers() const;
@@ -122,6 +125,7 @@ private:
   void begin_to_lead();
   void look_after_sessions(std::chrono::seconds after);
   void configure_autopilot();
+  void take_charge_of(const Snapshot& state);
   void record_datacenter(const Snapshot& state);
   void register_peer(const consul::ServerHealth& peer);
   void deregister_others(const std::vector<std::string>& peers);

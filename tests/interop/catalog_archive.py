@@ -154,6 +154,16 @@ class Archives(Clustered):
         for each in members:
             until(lambda each=each: held(each) == {"a/key": VALUE, "after": b"3"}, "what was written since")
 
+    def test_the_leader_adds_what_that_of_another_datacenter_lacks(self):
+        (here,), (there,) = self.cluster(1), self.cluster(1, catalog={"datacenter": "dc2"})
+        archive = until(lambda: ask(there.at, Datacenter="dc2")[1], "an archive")
+        speaker = Speaker(split(here.at))
+        self.addCleanup(speaker.close)
+        known = lambda: [each["Datacenter"] for each in speaker.call("FederationState.List", pack({}))[1].get("States") or []]  # noqa: E731
+        until(lambda: b"dc1" in known(), "it leads")
+        self.assertEqual(ask(here.at, archive, Op=RESTORE)[0]["Error"], b"")
+        until(lambda: b"dc1" in known(), "its own record")
+
     def test_a_backup_of_consul_is_taken(self):
         """Of a real 1.8.7, with records that nothing here works with."""
         recorded = (ROOT / "tests/vectors/consul-1.8.7/snapshot/snapshot-save.s2c.bin").read_bytes()

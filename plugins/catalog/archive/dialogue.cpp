@@ -1,6 +1,5 @@
 #include <plugins/catalog/archive/connections.hpp>
 #include <plugins/catalog/archive/dialogue.hpp>
-#include <plugins/catalog/state/sessions.hpp>
 #include <proto/msgpack/extent.hpp>
 #include <proto/snapshot/archive_reader.hpp>
 #include <proto/snapshot/archive_writer.hpp>
@@ -245,7 +244,7 @@ void Dialogue::restore() {
       SY_LOG_WARN,
       "a client has put an archive in the place of the cluster's state archive_index=" +
           std::to_string(meta->index));
-  time_sessions();
+  server_.restored();
   answer({});
 }
 
@@ -260,14 +259,6 @@ ImageSource Dialogue::source_of(const StateFile& file) const {
     offset += size;
     return std::span{memory}.first(size);
   };
-}
-
-/// The leader does so; the sessions are others now.
-void Dialogue::time_sessions() {
-  const auto machine = server_.machine();
-  if (!machine) return;
-  for (const auto& session : sessions::list(*machine->snapshot()))
-    server_.session_timers().restart(session.id, session.ttl);
 }
 
 snapshot::Result<snapshot::Meta> Dialogue::unpack(StateFile& file) {

@@ -42,7 +42,6 @@ private:
   void save();
   void restore();
   [[nodiscard]] ImageSource source_of(const StateFile& file) const;
-  void time_sessions();
   [[nodiscard]] snapshot::Result<snapshot::Meta> unpack(StateFile& file);
   void refuse(std::string_view why);
   void answer(const consul::SnapshotResponse& response);
