@@ -499,7 +499,9 @@ sy_status Server::propose(
   const auto machine = this->machine();
   if (!machine) return SY_AGAIN;
   machine->check(command);
-  if (has_consul_servers() && is_newer(command)) {
+  const auto mixed = has_consul_servers();
+  if (!mixed.has_value()) return SY_AGAIN;
+  if (*mixed && is_newer(command)) {
     throw Failure{SY_UNSUPPORTED, "a server of the cluster is a Consul that does not know this"};
   }
   return raft_.propose(
@@ -549,17 +551,18 @@ void Server::propose(
   if (status != SY_OK) done(not_begun(status));
 }
 
-bool Server::has_consul_servers() const {
+std::optional<bool> Server::has_consul_servers() const {
   const auto machine = this->machine();
-  if (!machine) return false;
+  if (!machine) return std::nullopt;
   const auto state = machine->snapshot();
   // No Consul 1.8 has outlived a peering: who answers as one then is an earlier version of ours.
   if (leadership_.leader().here && peers_.any_is_consul() && !peerings::any(*state)) return true;
   std::vector<std::string> ids;
-  static_cast<void>(raft_.state([&](const sy_raft_state& raft) {
+  const auto status = raft_.state([&](const sy_raft_state& raft) {
     for (const auto& server : std::span{raft.servers, raft.server_count})
       ids.emplace_back(view(server.id));
-  }));
+  });
+  if (status != SY_OK) return std::nullopt;
   return std::ranges::any_of(ids, [&](const std::string& id) {
     const auto node = nodes::get_by_id(*state, id);
     return node && is_of_agent(*node);

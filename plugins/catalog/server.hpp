@@ -66,7 +66,8 @@ public:
 
   /// True when a server of the cluster is a Consul 1.8: a command that it does not know ends it.
   /// Such a server has an agent, which gives its node metadata; one of ours has none.
-  [[nodiscard]] bool has_consul_servers() const;
+  /// Nothing while this plugin or raft is being swapped.
+  [[nodiscard]] std::optional<bool> has_consul_servers() const;
 
   /// The agent of that node has said something itself: a check that says it is lost passes again,
   /// where nothing but its calls tells of agents.

@@ -20,6 +20,7 @@ import stage  # first: it says where the others are
 import catalog_archive
 import consul
 import dialogues
+from callers import Callers
 from process import Process
 from server import Server, command
 from speaker import OPTIONS, Inside, Speaker, decode, pack
@@ -215,6 +216,16 @@ class Mixed(unittest.TestCase):
             answer, _ = catalog_archive.ask(at, catalog_archive.with_records(archive, record), Op=catalog_archive.RESTORE)
             self.assertIn(b"is a Consul that does not know the peerings or exports", answer["Error"])
 
+    def passes_no_peer_on_while_it_is_swapped(self):
+        """Their leader would take the node for one of its own."""
+        errors, request = set(), pack({"Datacenter": "dc1", "Node": "far", "PeerName": "there"})
+        until(lambda: "does not know peers" in self.ours.speaker.call("Catalog.Deregister", request)[0], "it knows them")
+        caller = Callers(lambda: errors.add(self.ours.speaker.call("Catalog.Deregister", request)[0]), threads=1, pause=0.001)
+        for plugin in "catalog", "raft":
+            self.ask_ours("plugin", "swap", plugin)
+        self.assertEqual(caller.end(), [])
+        self.assertNotIn("", errors)
+
     def even_without_their_nodes(self):
         """Which a backup may lack as well. Their agents register them again in a minute or two."""
         until(lambda: all(server["LastIndex"] for server in self.ours.call("Operator.ServerHealth", READ)["Servers"]), "all have answered it")
@@ -238,6 +249,7 @@ class Mixed(unittest.TestCase):
     def test_ours_follows_leads_and_hands_back(self):
         self.write(self.theirs[0])
         self.use_connect(self.theirs[0])
+        self.passes_no_peer_on_while_it_is_swapped()
         self.alike()
 
         self.ours_is_elected()

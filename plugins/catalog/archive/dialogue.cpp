@@ -235,7 +235,10 @@ void Dialogue::restore() {
     refuse(why);
   };
   if (!meta) return fail(meta.error().sentence);
-  if (server_.has_consul_servers() && knows_of_peers(source_of(file)))
+  std::optional<bool> mixed;
+  if (!held_until([&] { return (mixed = server_.has_consul_servers()).has_value(); }))
+    return refuse(kNoLeader);
+  if (*mixed && knows_of_peers(source_of(file)))
     return fail("a server of the cluster is a Consul that does not know the peerings or exports in "
                 "this archive");
   const auto why = client_.wait(connections_.restore(file, meta->index));

@@ -124,7 +124,7 @@ void judge_and_propose(
     consul::ConfigEntryRequest& request,
     Router::Here here,
     Server::Finish finish) {
-  if (request.kind == kExportedServices && server.has_consul_servers())
+  if (request.kind == kExportedServices && server.has_consul_servers().value_or(false))
     return call->fail("a server of the cluster is a Consul that does not know " + request.kind);
   if (request.entry.bytes.size() > kEntryMax)
     return call->fail("the config entry has more than 16 MiB, with all its fields written out");

@@ -75,7 +75,9 @@ public:
   void write(std::string_view method, Write<Request> begin) {
     add<Request>(method, [this, begin](CallPointer call, Request request) {
       // Whoever leads may take it for something of its own cluster.
-      if (is_of_peer(request) && server_.has_consul_servers())
+      const auto refused = is_of_peer(request) ? server_.has_consul_servers() : false;
+      if (!refused.has_value()) return call->fail(kNoLeader);
+      if (*refused)
         return call->fail("a server of the cluster is a Consul that does not know peers");
       Terms terms{
           .datacenter = request.datacenter,
