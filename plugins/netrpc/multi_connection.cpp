@@ -139,10 +139,7 @@ void MultiConnection::on_data(std::uint32_t id, std::span<const std::byte> bytes
     return close_if_over(id);
   }
   // The rest of a request that was refused: hashicorp/yamux lets nobody read who still writes.
-  stream->dropped += static_cast<std::uint32_t>(bytes.size());
-  if (stream->dropped <= loop().config.max_body_bytes) return session().consumed(id, bytes.size());
-  session().reset(id);
-  forget(id);
+  session().consumed(id, bytes.size());
 }
 
 void MultiConnection::on_finish(std::uint32_t id) {

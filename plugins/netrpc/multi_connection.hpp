@@ -34,7 +34,6 @@ private:
     explicit Stream(std::uint32_t number) noexcept : id{number} {}
 
     const std::uint32_t id;
-    std::uint32_t dropped = 0; ///< bytes that came after that
     ReadPace::Mark mark = 0;
     std::optional<Conversation> conversation;
   };

@@ -111,6 +111,17 @@ TEST_F(NetrpcConfigured, CountsNoTimeInWhichItHasHeldTheConnectionBack) {
   EXPECT_EQ(client.receive(late, 40), response(1, "Status.Ping"));
 }
 
+TEST_F(NetrpcConfigured, LetsAClientSendAllOfABodyThatIsTooLargeAndReadWhy) {
+  bring_up(R"({"max_body_bytes": 2000})");
+  YamuxPeer client{open(kMulti)};
+  const auto large = request(1, "Status.Ping", filler(10'000));
+  const auto refused = client.open(large.substr(0, 100));
+  client.send(refused, large.substr(100));
+  EXPECT_EQ(client.receive(client.open(request(1, "Status.Ping")), 40), response(1, "Status.Ping"));
+  EXPECT_FALSE(client.was_reset(refused));
+  EXPECT_NE(client.receive_all(refused), "");
+}
+
 TEST_F(NetrpcConfigured, BeginsRequestsThatWereHeldBackInTheirOrder) {
   bring_up(R"({"max_body_bytes": 2000})"); // one of these requests at a time
   Endpoint slow;
