@@ -138,10 +138,8 @@ struct PluginSet::State {
   [[nodiscard]] std::optional<Refusal> lost_provider(std::size_t plugin) const {
     for (const auto& required : serving(plugin).manifest()->requires_) {
       if (required.optional) continue;
-      for (std::size_t at = 0; at < plugins.size(); ++at) {
-        const auto* manifest = serving(at).manifest();
-        if (!failed(at) || manifest == nullptr) continue;
-        if (provides(*manifest, required.interface)) {
+      for (const auto at : order) {
+        if (failed(at) && provides(*serving(at).manifest(), required.interface)) {
           return refuse(
               RefusalCode::ProviderFailed,
               plugins[plugin]->name(),

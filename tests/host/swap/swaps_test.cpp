@@ -30,11 +30,12 @@ using testing::SizeIs;
 
 class Swapping : public testing::Test {
 protected:
-  void start(std::initializer_list<const char*> fixtures) {
+  void start(std::initializer_list<const char*> fixtures, std::size_t refused = 0) {
+    if (refused != 0) yard.config.host.on_plugin_failure = OnPluginFailure::Continue;
     for (const auto* fixture : fixtures)
       yard.put_and_enable(fixture);
     set.emplace(yard.config, yard.services, LoopServices{});
-    ASSERT_THAT(texts(set->start()), IsEmpty());
+    ASSERT_THAT(texts(set->start()), SizeIs(refused));
     swaps.emplace(SwapSurroundings{
         context,
         yard.config,
@@ -294,6 +295,11 @@ TEST_F(Swapping, LetsNobodyTakeWhatAWarmGenerationHas) {
   EXPECT_THAT(
       answer(swaps->swap("two", yard.put("tag_64_too"))),
       AllOf(HasSubstr("would keep plugin tag_64 from being taken back"), HasSubstr("tag 64")));
+}
+
+TEST_F(Swapping, ASecondProviderThatIsRefusedTakesNoUserWithIt) {
+  start({"clock", "clock_too", "alarm_well"}, 1);
+  EXPECT_EQ(plugin("alarm_well").serving().state(), PluginState::Serving);
 }
 
 TEST_F(Swapping, GivesNoLeaseOnAProviderThatIsTooOld) {
