@@ -514,9 +514,9 @@ SwapStanding Swaps::State::standing(const Generations& plugin) const {
   if (plugin.serving().state() == PluginState::Serving) {
     standing.registered_for_good =
         around.services.journal.not_exchangeable(&plugin.serving().services());
+    for (const auto& user : users_of(plugin, around.plugins, OnSwap::Pin))
+      standing.pinned = {user.interface, user.plugin->name()};
   }
-  for (const auto& user : users_of(plugin, around.plugins, OnSwap::Pin))
-    standing.pinned = {user.interface, user.plugin->name()};
   return standing;
 }
 

@@ -111,6 +111,7 @@ fixture(alarm_tiring WELL_FOR=3 REQUIRES="test.clock/1" ${restart}) # as often a
 fixture(bell WELL PROVIDES="test.bell/1" REQUIRES="test.clock/1" ${restart})
 fixture(ear_pin WELL REQUIRES="test.bell/1" "REQUIRES_MORE=\",\\\"on_swap\\\":\\\"pin\\\"\"")
 fixture(alarm_optional_restart WELL_ALONE REQUIRES="test.clock/1" "REQUIRES_MORE=\",\\\"optional\\\":true,\\\"on_swap\\\":\\\"restart\\\"\"")
+fixture(alarm_optional_pin WELL_ALONE REQUIRES="test.clock/1" "REQUIRES_MORE=\",\\\"optional\\\":true,\\\"on_swap\\\":\\\"pin\\\"\"")
 fixture(alarm_well WELL REQUIRES="test.clock/1")
 fixture(alarm_drains_in_abort WELL DRAIN_IN_ABORT REQUIRES="test.clock/1")
 fixture(alarm_newer REQUIRES="test.clock/1" "REQUIRES_MORE=\",\\\"min_minor\\\":3\"")

@@ -302,6 +302,12 @@ TEST_F(Swapping, ASecondProviderThatIsRefusedTakesNoUserWithIt) {
   EXPECT_EQ(plugin("alarm_well").serving().state(), PluginState::Serving);
 }
 
+TEST_F(Swapping, NobodyPinsAProviderThatDoesNotServe) {
+  start({"no_table", "alarm_optional_pin"}, 1);
+  EXPECT_EQ(answer(swaps->swap("no_table", yard.put("clock"))), "");
+  EXPECT_THAT(answer(swaps->swap("no_table", "")), HasSubstr("wants it pinned"));
+}
+
 TEST_F(Swapping, GivesNoLeaseOnAProviderThatIsTooOld) {
   start({"clock", "alarm_newer_optional"});
   auto& user = plugin("alarm_newer_optional").serving();
