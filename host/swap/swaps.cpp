@@ -492,7 +492,9 @@ void Swaps::Swap::end(const Refusal& why) {
   }
   const auto kept = shared_from_this();
   swaps_.current.erase(&plugin_);
-  if (bad && failed_ && why.code != TakenBack && why.code != RestartedAnew) failed_(why);
+  if (bad && failed_ && why.code != TakenBack && why.code != RestartedAnew &&
+      why.code != ServerEnds)
+    failed_(why);
 }
 
 SwapStanding Swaps::State::standing(const Generations& plugin) const {

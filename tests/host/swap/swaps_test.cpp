@@ -622,6 +622,13 @@ TEST_F(Swapping, ShowsItsPlanAndChangesNothing) {
   EXPECT_EQ(plugin("clock").serving().generation(), 1U);
 }
 
+TEST_F(Swapping, KeepsAProviderWhoseUserIsNotRestartedYetWhenTheServerStops) {
+  start({"alarm_restart", "clock"});
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  swaps->end();
+  EXPECT_THAT(outcome("clock"), HasSubstr("committed"));
+}
+
 TEST_F(Swapping, GivesUpWhatIsNotFlippedWhenTheServerStops) {
   start({"one"});
   const auto reply = swaps->swap("one", "");
