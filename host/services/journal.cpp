@@ -65,6 +65,7 @@ struct Journal::State {
   std::vector<const void*>
       aside; ///< owners of what no registrar has, or only calls still run through
   std::vector<const void*> withheld; ///< owners of what no registrar has that waits_for_flip()
+  std::vector<const void*> closed;   ///< owners that register nothing any more
   std::vector<Registrar> registrars; ///< in the order they came
 
   std::vector<Registrar> all_registrars() {
@@ -95,6 +96,11 @@ struct Journal::State {
   /// With the mutex, or on the control thread, which alone changes it.
   [[nodiscard]] bool is_aside(const void* owner) const {
     return std::ranges::find(aside, owner) != aside.end();
+  }
+
+  [[nodiscard]] bool is_closed(const void* owner) {
+    const std::lock_guard lock{quiescence.mutex};
+    return std::ranges::find(closed, owner) != closed.end();
   }
 
   [[nodiscard]] bool is_withheld(const void* owner) {
@@ -381,6 +387,7 @@ sy_status Journal::add(
   if (struct_size != entry_size) {
     return fail(error, SY_INVALID, "struct_size of the entry is not entry_size");
   }
+  if (state_->is_closed(owner)) return fail(error, SY_CANCELLED, "the plugin stops");
   const auto aside = state_->is_aside(owner);
   const auto same = state_->select([&](const auto& r) {
     if (r.id != id || r.key != key) return false;
@@ -431,6 +438,10 @@ void Journal::wait_for_stuck(const sy_registration& registration) {
 }
 
 std::vector<std::string> Journal::remove_all(const void* owner) {
+  {
+    const std::lock_guard lock{state_->quiescence.mutex};
+    state_->closed.push_back(owner);
+  }
   const auto all = state_->select([&](const auto& r) { return r.owner == owner; });
   return state_->remove(all, state_->withdrawn);
 }
@@ -440,6 +451,7 @@ void Journal::forget(const void* owner) {
   std::erase_if(state_->withdrawn, [&](const auto& each) { return each->owner == owner; });
   std::erase(state_->aside, owner);
   std::erase(state_->withheld, owner);
+  std::erase(state_->closed, owner);
 }
 
 std::size_t Journal::running(const void* owner) const {

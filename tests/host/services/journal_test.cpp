@@ -146,6 +146,16 @@ TEST(Journal, KeepsTheRegistrarsOfOneProviderApart) {
   EXPECT_THAT(journal.remove_all(&before), IsEmpty());
 }
 
+TEST(Journal, TakesNothingThatNobodyWouldRemove) {
+  Journal journal{60s};
+  sy_registration* registration = nullptr;
+  EXPECT_THAT(journal.remove_all(this), IsEmpty());
+  EXPECT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_CANCELLED);
+  journal.forget(this);
+  EXPECT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_OK)
+      << "another one, at that address";
+}
+
 TEST(Journal, WithholdsFromThoseWhoseCallsCanLastUntilTheExchange) {
   Journal journal{60s};
   Endpoints lasting;
