@@ -306,24 +306,29 @@ class Held(Attack):
 class HeldBehindAnswers(Attack):
     WRITE_TIMEOUT = "10m"  # nobody is cut for its windows
 
-    def ask_with(self, client, stream, behind, method="/grpc.health.v1.Health/Watch"):
+    def wait_for(self, client, kind, stream):
+        while (got := client.read()).kind != kind or got.stream != stream:
+            if got.kind == PING and not got.flags & ACK:
+                client.send(frame(PING, ACK, 0, got.payload))
+
+    def ask_with(self, client, stream, behind, method="/grpc.health.v1.Health/Watch", after_headers=False):
         """Has its first answer leave only when `behind` has followed the request."""
         client.send(opened(stream, call_headers(method)))
         client.send_data(stream, message(b""))
+        if after_headers:
+            self.wait_for(client, HEADERS, stream)
         for at in range(0, len(behind), 15_000):
             client.send_data(stream, behind[at : at + 15_000])
         client.send(frame(WINDOW_UPDATE, 0, stream, (1000).to_bytes(4, "big")))
 
-    def assert_cut_though_answered(self, *asked):
+    def assert_cut_though_answered(self, *asked, **how):
         client = self.attacker(settings(id4=0))
         client.settle()
         client.send(frame(WINDOW_UPDATE, 0, 0, MIB.to_bytes(4, "big")))
         with contextlib.suppress(Closed):
             for stream in range(1, 2 * 1000, 2):
-                self.ask_with(client, stream, *asked)
-                while (got := client.read()).kind != DATA or got.stream != stream:
-                    if got.kind == PING and not got.flags & ACK:
-                        client.send(frame(PING, ACK, 0, got.payload))
+                self.ask_with(client, stream, *asked, **how)
+                self.wait_for(client, DATA, stream)
         self.assert_cut()
         self.account()
 
@@ -331,8 +336,9 @@ class HeldBehindAnswers(Attack):
         self.assert_cut_though_answered(b"\0" + MIB.to_bytes(4, "big") + bytes(60_000))
 
     def test_whole_messages_that_wait_on_a_stream_which_answers(self):
+        """Those that come between a read and what is written next are not counted: proto/http2/README.md."""
         host = b"\x0a\xe8\x07" + b"h" * 1000  # which the answer says again, and so fills the window
-        self.assert_cut_though_answered(message(host) * 60, "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")
+        self.assert_cut_though_answered(message(host) * 60, "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", after_headers=True)
 
     def test_requests_that_were_read_count_no_more(self):
         """Twice `message_memory` in all, on calls that stay open."""
