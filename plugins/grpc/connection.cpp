@@ -27,9 +27,15 @@ constexpr std::chrono::nanoseconds kSlowestByte{30'500};
 } // namespace
 
 Connection::Connection(
-    Loop& loop, sy_connection* wire, sy_connection* inner, Peer peer, const http2::Limits& limits)
+    Loop& loop,
+    sy_connection* wire,
+    sy_connection* inner,
+    int descriptor,
+    std::shared_ptr<const Peer> peer,
+    const http2::Limits& limits)
     : loop_{loop},
-      peer_{peer},
+      descriptor_{descriptor},
+      peer_{std::move(peer)},
       walker_{limits},
       inward_{*this, http2::Side::Client, wire, inner},
       outward_{*this, http2::Side::Server, inner, wire} {
@@ -46,7 +52,7 @@ Connection::~Connection() {
   close_inner(why);
   auto* const wire = outward_.to;
   wire->api->close(wire, why);
-  loop_.peers.forget(peer_.descriptor, peer_.added);
+  loop_.peers.forget(descriptor_, *peer_);
   loop_.remove(*this);
 }
 

@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -17,6 +18,7 @@
 namespace switchyard::grpc {
 
 class Loop;
+struct Peer;
 
 /// One client between the host and gRPC: copies bytes between its connection and our end of the
 /// socket pair whose other end gRPC has, and walks along their frames. Reads what is there into the
@@ -28,18 +30,13 @@ class Loop;
 class Connection : public boost::intrusive::list_base_hook<
                        boost::intrusive::link_mode<boost::intrusive::safe_link>> {
 public:
-  /// What Peers knows the client by.
-  struct Peer {
-    int descriptor;
-    std::uint64_t added;
-  };
-
-  /// Takes both connections. `limits` outlive this.
+  /// Takes both connections. Peers knows `peer` by `descriptor`. `limits` outlive this.
   Connection(
       Loop& loop,
       sy_connection* wire,
       sy_connection* inner,
-      Peer peer,
+      int descriptor,
+      std::shared_ptr<const Peer> peer,
       const http2::Limits& limits);
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -109,7 +106,8 @@ private:
   [[nodiscard]] sy_close_reason reason() const noexcept;
 
   Loop& loop_;
-  const Peer peer_;
+  const int descriptor_; ///< gRPC's end of the socket pair
+  const std::shared_ptr<const Peer> peer_;
   http2::Walker walker_;
   Flow inward_;                       ///< client to gRPC
   Flow outward_;                      ///< gRPC to client

@@ -160,9 +160,10 @@ sy_status Instance::walk(
     ::close(ends[1]);
     return status;
   }
-  const Connection::Peer peer{ends[1], peers_.add(ends[1], info)};
+  const auto peer = peers_.add(ends[1], info);
   // Deletes itself when the connection ends.
-  auto* const made = new Connection{loop, offered.release(), inner, peer, limits_[external]};
+  auto* const made =
+      new Connection{loop, offered.release(), inner, ends[1], peer, limits_[external]};
   servers_[external][false]->serve(ends[1]);
   made->start();
   return SY_OK;

@@ -24,7 +24,7 @@ std::optional<int> descriptor_in(std::string_view uri) noexcept {
   return descriptor;
 }
 
-std::uint64_t Peers::add(int descriptor, const sy_connection_info& info) {
+std::shared_ptr<const Peer> Peers::add(int descriptor, const sy_connection_info& info) {
   auto peer = std::make_shared<const Peer>(Peer{
       .remote = info.remote,
       .server_name = std::string{view(info.server_name)},
@@ -34,16 +34,15 @@ std::uint64_t Peers::add(int descriptor, const sy_connection_info& info) {
       .peering = is_peering_name(view(info.server_name))});
   auto& shard = this->shard(descriptor);
   const std::lock_guard lock{shard.mutex};
-  const auto added = shard.next++;
-  shard.peers.insert_or_assign(descriptor, Known{added, std::move(peer)});
-  return added;
+  shard.peers.insert_or_assign(descriptor, peer);
+  return peer;
 }
 
-void Peers::forget(int descriptor, std::uint64_t added) {
+void Peers::forget(int descriptor, const Peer& added) {
   auto& shard = this->shard(descriptor);
   const std::lock_guard lock{shard.mutex};
   const auto found = shard.peers.find(descriptor);
-  if (found != shard.peers.end() && found->second.added == added) shard.peers.erase(found);
+  if (found != shard.peers.end() && found->second.get() == &added) shard.peers.erase(found);
 }
 
 std::shared_ptr<const Peer> Peers::find(std::string_view uri) const {
@@ -52,7 +51,7 @@ std::shared_ptr<const Peer> Peers::find(std::string_view uri) const {
   auto& shard = this->shard(*descriptor);
   const std::lock_guard lock{shard.mutex};
   const auto found = shard.peers.find(*descriptor);
-  return found == shard.peers.end() ? std::make_shared<const Peer>() : found->second.peer;
+  return found == shard.peers.end() ? std::make_shared<const Peer>() : found->second;
 }
 
 } // namespace switchyard::grpc

@@ -35,25 +35,18 @@ struct Peer {
 class Peers {
 public:
   /// Remembers who is behind a descriptor, instead of who was behind the one before of that number.
-  /// Returns what forget() wants.
-  std::uint64_t add(int descriptor, const sy_connection_info& info);
+  std::shared_ptr<const Peer> add(int descriptor, const sy_connection_info& info);
 
   /// Does nothing when the number has been given to another one.
-  void forget(int descriptor, std::uint64_t added);
+  void forget(int descriptor, const Peer& added);
 
   /// `uri` is as gRPC says it. What is empty is not known: the connection has ended.
   [[nodiscard]] std::shared_ptr<const Peer> find(std::string_view uri) const;
 
 private:
-  struct Known {
-    std::uint64_t added;
-    std::shared_ptr<const Peer> peer;
-  };
-
   struct Shard {
     std::mutex mutex;
-    std::unordered_map<int, Known> peers;
-    std::uint64_t next = 1;
+    std::unordered_map<int, std::shared_ptr<const Peer>> peers;
   };
 
   static constexpr std::size_t kShards = 16;

@@ -51,9 +51,9 @@ TEST(GrpcPeers, AreFoundByTheirDescriptor) {
 
   std::strcpy(info.remote, "192.0.2.1:80");
   const auto second = peers.add(7, info);
-  peers.forget(7, first); // comes late
+  peers.forget(7, *first); // comes late
   EXPECT_EQ(peers.find("fd:7")->remote, "192.0.2.1:80");
-  peers.forget(7, second);
+  peers.forget(7, *second);
   EXPECT_EQ(peers.find("fd:7")->remote, "");
   EXPECT_EQ(found->remote, "[2001:db8::1]:443") << "kept by who has found it";
 }
