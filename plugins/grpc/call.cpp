@@ -140,6 +140,7 @@ Call::Call(
       external_{external},
       incoming_{std::move(incoming)},
       method_{std::move(method)},
+      sender_{receives_stream() ? environment.peers.find(incoming_.peer()) : nullptr},
       reading_{&completed<&Call::has_read>, this},
       reading_more_{&completed<&Call::has_read_more>, this},
       writing_{&completed<&Call::has_written>, this},
@@ -336,12 +337,14 @@ sy_status Call::receive(sy_grpc_received received, void* context) {
   if (const auto status = claim(kReceiving, kReceives); status != SY_OK) return status;
   received_ = received;
   received_context_ = context;
+  ++sender_->reading;
   read(reading_);
   release(kReceives);
   return SY_OK;
 }
 
 void Call::has_read(bool ok) {
+  if (sender_) --sender_->reading;
   Message message{std::exchange(request_, nullptr)};
   if (!message) return has_read_all(ok);
   const auto limit = receive_limit();

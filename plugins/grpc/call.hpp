@@ -139,6 +139,7 @@ private:
   const bool external_;
   const Incoming incoming_;
   MethodUse method_;
+  const std::shared_ptr<const Peer> sender_; ///< of a stream of requests; else null
   std::atomic<std::uint32_t> facts_{0};
   int looks_ = 0; ///< of cut_if_stuck(), since something was taken
   /// Operations that have not completed, of which the end is one from the beginning, and the start.

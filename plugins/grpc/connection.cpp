@@ -24,6 +24,9 @@ constexpr std::chrono::seconds kGoodbyeTime{2};
 // that reads a byte in so much time (32 KiB/s).
 constexpr std::chrono::nanoseconds kSlowestByte{30'500};
 
+// By then calls have heard what a frame has said.
+constexpr std::chrono::milliseconds kReadersLag{100};
+
 } // namespace
 
 Connection::Connection(
@@ -47,6 +50,7 @@ Connection::~Connection() {
   stop_timer(opening_timer_);
   stop_timer(stall_timer_);
   stop_timer(windows_timer_);
+  stop_timer(readers_timer_);
   stop_timer(end_timer_);
   const auto why = reason();
   close_inner(why);
@@ -88,6 +92,7 @@ void Connection::end_turn() {
   if (!end_ && leave_wanted_) say_leave();
   if (!end_ && finish_) say_goodbye();
   if (!end_) watch_windows();
+  if (!end_) watch_readers();
   if (!end_) watch_leaving();
   if (!end_) wait_to_read(inward_);
   if (!end_) wait_to_read(outward_);
@@ -158,7 +163,8 @@ void Connection::read(Flow& flow) {
 void Connection::walk(Flow& flow, std::span<const std::byte> bytes) {
   const auto passage = flow.sender == http2::Side::Client ? walker_.from_client(bytes, loop_.now())
                                                           : walker_.from_server(bytes, loop_.now());
-  hold(walker_.unanswered());
+  walked_ = true;
+  count_held();
   const auto passed = bytes.first(passage.pass);
   const auto held = bytes.subspan(passage.pass);
   if (&flow == &outward_) note_sent(passed.size());
@@ -187,6 +193,11 @@ void Connection::note_sent(std::size_t bytes) {
   const auto now = loop_.now();
   const auto taken = std::max(taken_by_, now) + static_cast<std::int64_t>(bytes) * kSlowestByte;
   taken_by_ = std::min<std::chrono::nanoseconds>(taken, now + loop_.config.write_timeout);
+}
+
+void Connection::count_held() {
+  doubtful_ = std::min(doubtful_, walker_.doubtful(0));
+  hold(walker_.unanswered() + doubtful_);
 }
 
 void Connection::hold(std::size_t bytes) {
@@ -255,6 +266,22 @@ void Connection::look_at_windows(void* self) {
   connection.windows_timer_ = nullptr;
   const auto error = connection.walker_.look_at_windows();
   if (error && !connection.finish_) connection.cut(*error);
+  connection.end_turn();
+}
+
+// Not with a frame, which a client can time: a call whose stream it has reset still reads then, and
+// one that has answered does not read yet.
+void Connection::watch_readers() {
+  if (finish_ || readers_timer_ != nullptr || !walked_ || walker_.doubtful(0) == 0) return;
+  walked_ = false;
+  start_timer(readers_timer_, &Connection::look_at_readers, kReadersLag);
+}
+
+void Connection::look_at_readers(void* self) {
+  auto& connection = *static_cast<Connection*>(self);
+  connection.readers_timer_ = nullptr;
+  connection.doubtful_ = connection.walker_.doubtful(connection.peer_->reading);
+  if (!connection.finish_) connection.count_held();
   connection.end_turn();
 }
 

@@ -77,11 +77,13 @@ private:
   static void silent(void* self);
   static void stalled(void* self);
   static void look_at_windows(void* self);
+  static void look_at_readers(void* self);
   static void ran_out(void* self);
 
   [[nodiscard]] bool may_read(const Flow& flow) const noexcept;
   void read(Flow& flow);
   void walk(Flow& flow, std::span<const std::byte> bytes);
+  void count_held();
   void hold(std::size_t bytes);
   void put(Flow& flow, std::span<const sy_bytes> slices);
   void lose(const Flow& flow, const sy_connection* failed, sy_status status);
@@ -96,6 +98,7 @@ private:
   void say_goodbye();
   void note_sent(std::size_t bytes);
   void watch_windows();
+  void watch_readers();
   void watch_leaving();
   /// Instead of the one before, if there is one.
   void start_timer(sy_timer*& timer, sy_callback fire, std::chrono::nanoseconds delay);
@@ -114,6 +117,7 @@ private:
   sy_timer* opening_timer_ = nullptr; ///< until the client's first SETTINGS
   sy_timer* stall_timer_ = nullptr;
   sy_timer* windows_timer_ = nullptr; ///< while many streams are open
+  sy_timer* readers_timer_ = nullptr;
   sy_timer* end_timer_ = nullptr; ///< of a client that has been told to leave, or of the goodbye
   std::optional<sy_close_reason> finish_; ///< gRPC has gone, and the client is to go, for this
   bool draining_ = false;
@@ -121,6 +125,8 @@ private:
   bool said_goodbye_ = false;
   bool server_left_first_ = false;
   std::size_t held_ = 0;                ///< as the loop knows it
+  std::size_t doubtful_ = 0;            ///< Walker::doubtful() at the last look at readers
+  bool walked_ = false;                 ///< since readers_timer_ was started
   std::chrono::nanoseconds heard_{};    ///< when the client last sent something
   std::chrono::nanoseconds taken_by_{}; ///< when a slow one has read what it was sent
   bool inner_deaf_ = false; ///< gRPC has closed its end, perhaps with something to be read first

@@ -25,13 +25,13 @@ std::optional<int> descriptor_in(std::string_view uri) noexcept {
 }
 
 std::shared_ptr<const Peer> Peers::add(int descriptor, const sy_connection_info& info) {
-  auto peer = std::make_shared<const Peer>(Peer{
-      .remote = info.remote,
-      .server_name = std::string{view(info.server_name)},
-      .peer_names = std::string{view(info.peer_names)},
-      .tls = info.tls != 0,
-      .known = true,
-      .peering = is_peering_name(view(info.server_name))});
+  auto peer = std::make_shared<Peer>();
+  peer->remote = info.remote;
+  peer->server_name = view(info.server_name);
+  peer->peer_names = view(info.peer_names);
+  peer->tls = info.tls != 0;
+  peer->known = true;
+  peer->peering = is_peering_name(peer->server_name);
   auto& shard = this->shard(descriptor);
   const std::lock_guard lock{shard.mutex};
   shard.peers.insert_or_assign(descriptor, peer);

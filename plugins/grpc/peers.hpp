@@ -3,6 +3,7 @@
 #include <switchyard/connection.h>
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -21,6 +22,8 @@ struct Peer {
   bool tls = false;
   bool known = false;   ///< false: its connection has ended
   bool peering = false; ///< it asked for a name for which nobody shows a certificate
+  /// Its calls whose service waits for the next of a stream of requests.
+  mutable std::atomic<std::uint32_t> reading = 0;
 };
 
 /// "server.<dc>.peering.<trust domain>", in any case. Source: Consul.

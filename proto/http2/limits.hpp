@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 struct Limits {
   /// Streams open at once. The server should advertise this number or less as
   /// SETTINGS_MAX_CONCURRENT_STREAMS, which holds as soon as the client has acknowledged it:
-  /// clients keep to what they are told. Twice Consul's 2048; 32 bytes each.
+  /// clients keep to what they are told. Twice Consul's 2048; 36 bytes each.
   std::size_t streams_max = 4096;
 
   /// Bytes of a header block, HEADERS and CONTINUATIONs together, padding included. gRPC refuses

@@ -63,7 +63,7 @@ void Streams::read(
     std::uint32_t stream, std::span<const std::byte> payload, std::uint32_t message_max) noexcept {
   const auto place = find(stream);
   if (place == entries_.end() || place->too_large) return;
-  auto& [_, unanswered, left, begun, prefix, too_large, window, untaken] = *place;
+  auto& [_, unanswered, left, begun, prefix, too_large, window, untaken, doubtful] = *place;
   while (!payload.empty()) {
     if (prefix < kPrefixSize) {
       left = prefix == 0 ? 0 : left << 8 | std::to_integer<std::uint32_t>(payload[0]);
@@ -90,9 +90,24 @@ void Streams::receive(std::uint32_t stream, std::uint32_t bytes, std::uint32_t m
   unanswered_ += counted;
 }
 
+// gRPC gives back all but what was waiting at the last read. So what was doubtful before has been
+// read by now, or is among what stays untaken.
 void Streams::take(std::uint32_t stream, std::uint32_t bytes) noexcept {
-  if (const auto place = find(stream); place != entries_.end())
-    place->untaken = saturated(std::int64_t{place->untaken} - bytes);
+  const auto place = find(stream);
+  if (place == entries_.end()) return;
+  place->untaken = saturated(std::int64_t{place->untaken} - bytes);
+  if (place->untaken < 0) return doubt(*place, 0);
+  doubt(*place, bytes + std::min(place->doubtful, static_cast<std::uint32_t>(place->untaken)));
+}
+
+void Streams::doubt(Entry& entry, std::uint32_t bytes) noexcept {
+  doubtful_ -= std::exchange(entry.doubtful, bytes);
+  doubtful_most_ = doubtful_ == 0 ? bytes : std::max(doubtful_most_, bytes);
+  doubtful_ += bytes;
+}
+
+std::size_t Streams::doubtful(std::size_t reading) const noexcept {
+  return std::min(doubtful_, (count() - std::min(reading, count())) * doubtful_most_);
 }
 
 void Streams::answer(std::uint32_t stream, std::uint32_t to_come) noexcept {
@@ -124,6 +139,7 @@ Streams::Entries::iterator Streams::find(std::uint32_t stream) noexcept {
 // Many at a time: the oldest ends first, and each would move all the others.
 void Streams::erase(Entries::iterator place) {
   unanswered_ -= place->unanswered;
+  doubt(*place, 0);
   place->state |= kBothEnded;
   if (++closed_ <= entries_.size() / 2) return;
   std::erase_if(entries_, [](const Entry& entry) { return is_closed(entry.state); });

@@ -13,7 +13,7 @@ namespace switchyard::http2 {
 enum class Side : std::uint8_t { Client, Server };
 
 /// Which streams are open, which side may still send on them, how much the client has sent that the
-/// server has not answered, and how much the server may send: 32 bytes a stream. Knows nothing of
+/// server has not answered, and how much the server may send: 36 bytes a stream. Knows nothing of
 /// idle and closed streams.
 /// Only ids that a client may use: odd ones.
 class Streams {
@@ -40,7 +40,7 @@ public:
   void receive(std::uint32_t stream, std::uint32_t bytes, std::uint32_t most) noexcept;
 
   /// The server has given `bytes` of window back on `stream`, if it is open: gRPC does that for
-  /// what a service has read.
+  /// what a service has read, and for what has come between that read and its next write.
   void take(std::uint32_t stream, std::uint32_t bytes) noexcept;
 
   /// The server has sent something on `stream`: it has dealt with what came before, but for a
@@ -57,6 +57,10 @@ public:
   /// What has come on all of them, and no answer() has cleared.
   [[nodiscard]] std::size_t unanswered() const noexcept { return unanswered_; }
 
+  /// The most that can have been taken without being read, if on `reading` of the streams a service
+  /// waits for a message, and so has read all before it.
+  [[nodiscard]] std::size_t doubtful(std::size_t reading) const noexcept;
+
   [[nodiscard]] std::size_t count() const noexcept { return entries_.size() - closed_; }
 
 private:
@@ -69,16 +73,20 @@ private:
     bool too_large = false;          ///< a message was, which the server holds until it is whole
     Window window{};
     std::int32_t untaken = 0; ///< below 0 while the server asks for more than has come
+    std::uint32_t doubtful = 0;
   };
 
   using Entries = std::vector<Entry>;
 
   [[nodiscard]] Entries::iterator find(std::uint32_t stream) noexcept;
+  void doubt(Entry& entry, std::uint32_t bytes) noexcept;
   void erase(Entries::iterator);
 
   Entries entries_;        ///< ascending
   std::size_t closed_ = 0; ///< of them, which both sides have ended; half at most
   std::size_t unanswered_ = 0;
+  std::size_t doubtful_ = 0;
+  std::uint32_t doubtful_most_ = 0; ///< of one stream, since none had any
 };
 
 } // namespace switchyard::http2

@@ -67,6 +67,12 @@ public:
   /// nobody has dealt with.
   [[nodiscard]] std::size_t unanswered() const noexcept { return streams_.unanswered(); }
 
+  /// Bytes that the server may hold besides, though it has given window back for them. `reading`:
+  /// on how many streams a service waits for a message, which frames do not tell.
+  [[nodiscard]] std::size_t doubtful(std::size_t reading) const noexcept {
+    return streams_.doubtful(reading);
+  }
+
   /// True while so many streams are open that look_at_windows() could find too many.
   [[nodiscard]] bool windows_matter() const noexcept {
     return open_streams() > limits_->stalled_streams_max;

@@ -311,23 +311,21 @@ class HeldBehindAnswers(Attack):
             if got.kind == PING and not got.flags & ACK:
                 client.send(frame(PING, ACK, 0, got.payload))
 
-    def ask_with(self, client, stream, behind, method="/grpc.health.v1.Health/Watch", after_headers=False):
+    def ask_with(self, client, stream, behind, method="/grpc.health.v1.Health/Watch"):
         """Has its first answer leave only when `behind` has followed the request."""
         client.send(opened(stream, call_headers(method)))
         client.send_data(stream, message(b""))
-        if after_headers:
-            self.wait_for(client, HEADERS, stream)
         for at in range(0, len(behind), 15_000):
             client.send_data(stream, behind[at : at + 15_000])
         client.send(frame(WINDOW_UPDATE, 0, stream, (1000).to_bytes(4, "big")))
 
-    def assert_cut_though_answered(self, *asked, **how):
+    def assert_cut_though_answered(self, *asked):
         client = self.attacker(settings(id4=0))
         client.settle()
         client.send(frame(WINDOW_UPDATE, 0, 0, MIB.to_bytes(4, "big")))
         with contextlib.suppress(Closed):
             for stream in range(1, 2 * 1000, 2):
-                self.ask_with(client, stream, *asked, **how)
+                self.ask_with(client, stream, *asked)
                 self.wait_for(client, DATA, stream)
         self.assert_cut()
         self.account()
@@ -336,9 +334,46 @@ class HeldBehindAnswers(Attack):
         self.assert_cut_though_answered(b"\0" + MIB.to_bytes(4, "big") + bytes(60_000))
 
     def test_whole_messages_that_wait_on_a_stream_which_answers(self):
-        """Those that come between a read and what is written next are not counted: proto/http2/README.md."""
         host = b"\x0a\xe8\x07" + b"h" * 1000  # which the answer says again, and so fills the window
-        self.assert_cut_though_answered(message(host) * 60, "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", after_headers=True)
+        self.assert_cut_though_answered(message(host) * 60, "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")
+
+    def let_the_socket_fill(self, client):
+        """Until the queues of the attacker's connection stand still."""
+        seen, attacker = [], f" 4200007F:{client.connection.getsockname()[1]:04X} "  # 127.0.0.66
+
+        def still():
+            seen.append([line.split()[4] for line in self.server.proc("net/tcp").splitlines() if attacker in line])
+            return seen[-3:] == 3 * seen[-1:]
+
+        self.assertTrue(settles(still))
+
+    def assert_cut_though_given_back(self, method):
+        """gRPC gives window back for what comes between a read and its next write, which a full socket holds up."""
+        client = self.attacker(settings(id4=0))
+        client.settle()
+        client.send(frame(WINDOW_UPDATE, 0, 0, (1024 * MIB).to_bytes(4, "big")))
+        said = b"\x0a\x80\x7d" + bytes(16_000)
+        client.send(opened(1, REPEAT))
+        client.send_data(1, message(said + b"\x10\xff\xff\x03"))  # 65 535 times
+        client.send(frame(WINDOW_UPDATE, 0, 1, (1024 * MIB).to_bytes(4, "big")))
+        with contextlib.suppress(Closed):
+            for stream in range(3, 3 + 2 * 34, 2):  # a MiB each, and little more than `message_memory` in all
+                self.let_the_socket_fill(client)
+                client.send(opened(stream, method))
+                client.send_data(stream, message(said))
+                self.server.status()  # meanwhile that is read
+                for _ in range(MIB // len(said)):
+                    client.send_data(stream, message(said))
+                client.send(frame(WINDOW_UPDATE, 0, stream, (1).to_bytes(4, "big")))
+                self.wait_for(client, DATA, stream)
+        self.assert_cut()
+        self.account()
+
+    def test_whole_messages_right_behind_a_read(self):
+        self.assert_cut_though_given_back(CHAT)
+
+    def test_whole_messages_right_behind_the_one_request(self):
+        self.assert_cut_though_given_back(UNARY)
 
     def test_requests_that_were_read_count_no_more(self):
         """Twice `message_memory` in all, on calls that stay open."""

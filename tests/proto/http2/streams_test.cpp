@@ -103,6 +103,35 @@ TEST(Http2Streams, TakeNothingForAnsweredThatTheServerHasNotRead) {
   EXPECT_EQ(streams.unanswered(), 0u);
 }
 
+TEST(Http2Streams, DoubtWhatWasTakenLast) {
+  Streams streams;
+  streams.open(1);
+  streams.receive(1, 65, 1000);
+  streams.take(1, 65); // 5 were read, and 60 came before the write
+  EXPECT_EQ(streams.doubtful(0), 65u);
+  streams.receive(1, 60, 1000);
+  streams.take(1, 5); // the same again: 115 wait, of which 55 are untaken
+  streams.answer(1);
+  EXPECT_EQ(streams.unanswered() + streams.doubtful(0), 115u);
+  streams.take(1, 60); // it asks for a prefix
+  EXPECT_EQ(streams.doubtful(0), 0u);
+}
+
+TEST(Http2Streams, DoubtNothingWhereAServiceWaitsForMore) {
+  Streams streams;
+  for (const auto id : {1u, 3u, 5u}) {
+    streams.open(id);
+    streams.receive(id, 10 * id, 1000);
+    streams.take(id, 10 * id);
+  }
+  EXPECT_EQ(streams.doubtful(0), 90u);
+  EXPECT_EQ(streams.doubtful(2), 50u) << "whichever the third is";
+  EXPECT_EQ(streams.doubtful(3), 0u);
+  streams.reset(5);
+  EXPECT_EQ(streams.doubtful(0), 40u);
+  EXPECT_EQ(streams.doubtful(3), 0u) << "its call has not heard of the reset";
+}
+
 TEST(Http2Streams, CountAllOnceAMessageIsTooLarge) {
   constexpr std::array<std::uint8_t, 13> kMessages{0, 0, 0, 0, 3, 'a', 'b', 'c', 0, 0, 0, 1, 0};
   const auto payload = std::as_bytes(std::span{kMessages});

@@ -39,6 +39,7 @@ struct Outcome {
   Flow server;
   std::size_t open_streams = 0;
   std::size_t unanswered = 0;
+  std::size_t doubtful = 0;
   std::size_t windows_held = 0; ///< after how many turns
   std::uint32_t last_stream = 0;
   bool may_insert = false;
@@ -81,6 +82,7 @@ Outcome play(std::span<const std::byte> conversation, std::size_t piece) {
   }
   outcome.open_streams = walker.open_streams();
   outcome.unanswered = walker.unanswered();
+  outcome.doubtful = walker.doubtful(0);
   outcome.last_stream = walker.last_stream();
   outcome.may_insert = walker.may_insert();
   return outcome;
