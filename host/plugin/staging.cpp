@@ -238,10 +238,29 @@ std::optional<Refusal> judge_staging(const std::string& path, uid_t owner) {
   return std::nullopt;
 }
 
+FileDescriptor open_to_read(const std::string& path) {
+  return FileDescriptor{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
+}
+
+/// False, too, when one cannot be read.
+bool same_bytes(const std::string& one, const std::string& other) {
+  constexpr std::size_t kPiece = std::size_t{64} * 1024;
+  const auto left = open_to_read(one);
+  const auto right = open_to_read(other);
+  std::vector<char> of_left(kPiece);
+  std::vector<char> of_right(kPiece);
+  for (;;) {
+    const auto got = ::read(left.get(), of_left.data(), kPiece);
+    if (got < 0 || ::read(right.get(), of_right.data(), kPiece) != got) return false;
+    if (got == 0) return true;
+    if (of_left != of_right) return false;
+  }
+}
+
 } // namespace
 
 std::optional<std::string> sha256_of(const std::string& path) {
-  const FileDescriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
+  const auto file = open_to_read(path);
   Sha256 sha256;
   std::vector<char> buffer(std::size_t{256} * 1024);
   for (std::uint64_t size = 0; size <= kPluginSizeMax;) {
@@ -379,10 +398,14 @@ std::string refusal_of(const PluginSource& library, const PluginConfig& plugin) 
   return verified ? "" : verified.error().text;
 }
 
-std::optional<std::string> sha256_if_trusted(const std::string& path, const PluginConfig& plugin) {
+std::optional<std::string> sha256_if_trusted(
+    const std::string& path, const PluginConfig& plugin, const std::vector<HashedFile>& likely) {
   const PluginSource library{plugin.name, path, {}};
   if (!open_library(library)) return std::nullopt;
   if (!plugin.trusted_keys.empty() && !refusal_of(library, plugin).empty()) return std::nullopt;
+  for (const auto& known : likely) {
+    if (same_bytes(path, known.path)) return known.sha256;
+  }
   return sha256_of(path);
 }
 

@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace switchyard::host {
 
@@ -101,10 +102,18 @@ struct PluginSource {
 /// taken is judged by its copy.
 [[nodiscard]] std::optional<std::string> sha256_of(const std::string& path);
 
-/// The same; nothing, too, when a start would not take it from there as `plugin`, for where it is
-/// or for its signature.
-[[nodiscard]] std::optional<std::string>
-sha256_if_trusted(const std::string& path, const PluginConfig& plugin);
+/// A file of ours whose sha256 is known.
+struct HashedFile {
+  std::string path;
+  std::string sha256;
+};
+
+/// As sha256_of(); nothing, too, when a start would not take it from there as `plugin`, for where
+/// it is or for its signature. It is compared with the `likely` ones first, which is much faster.
+[[nodiscard]] std::optional<std::string> sha256_if_trusted(
+    const std::string& path,
+    const PluginConfig& plugin,
+    const std::vector<HashedFile>& likely = {});
 
 /// Where copies are kept: ours alone (0700), in a directory in which no stranger may rename it, and
 /// on a file system that lets code run.

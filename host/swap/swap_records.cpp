@@ -49,9 +49,16 @@ bool is_one_way(const Instance& before, const Instance& after) {
 
 /// Of the file that plugins.toml names, as it is now: an upgrade may have exchanged it since a
 /// generation was loaded from there. Empty when a start would not take it.
-std::string configured_sha256(const HostConfig& host, PluginConfig plugin) {
+std::string configured_sha256(
+    const HostConfig& host,
+    PluginConfig plugin,
+    std::initializer_list<const Instance*> loaded = {}) {
   plugin.swapped.clear();
-  return sha256_if_trusted(source_of(host, plugin), plugin).value_or("");
+  std::vector<HashedFile> likely;
+  for (const auto* generation : loaded) {
+    if (generation != nullptr) likely.push_back({generation->staged(), generation->sha256()});
+  }
+  return sha256_if_trusted(source_of(host, plugin), plugin, likely).value_or("");
 }
 
 /// Why `record` is not to be used with what `plugin` says; empty: it is.
@@ -244,7 +251,7 @@ void SwapRecords::on_trial(
   const auto& before = plugin.serving();
   const auto& fresh = *plugin.candidate();
   if (before.state() != PluginState::Serving || before.sha256() == fresh.sha256()) return;
-  const auto configured = configured_sha256(host, table);
+  const auto configured = configured_sha256(host, table, {&fresh, &before});
   auto trial = keep(fresh, configured);
   auto known = records_.find(plugin.name());
   untried_[plugin.name()] = known == records_.end() ? std::nullopt : std::optional{known->second};
@@ -291,7 +298,7 @@ std::string SwapRecords::committed(
     const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back) {
   untried_.erase(plugin.name());
   const auto& serving = plugin.serving();
-  const auto configured = configured_sha256(host, plugin.config());
+  const auto configured = configured_sha256(host, plugin.config(), {&serving, before});
   if (before != nullptr && before->sha256() == serving.sha256()) {
     committed_again(serving, configured);
   } else {

@@ -63,6 +63,17 @@ TEST_F(Trust, SignsAsTheStandardHasIt) {
   EXPECT_EQ(std::memcmp(made->data(), kBegin, sizeof kBegin), 0);
 }
 
+TEST_F(Trust, TakesAKnownHashOnlyForTheSameBytes) {
+  const std::string bytes(std::size_t{128} * 1024, 'x');
+  const std::vector<HashedFile> likely{{"/none", "gone"}, {file("known.so", bytes), "known"}};
+  EXPECT_EQ(sha256_if_trusted(file("x.so", bytes), {}, likely), "known");
+  for (const auto& other :
+       {bytes + 'x', bytes.substr(1), bytes.substr(1) + 'y', std::string{"x"}}) {
+    const auto path = file("x.so", other);
+    EXPECT_EQ(sha256_if_trusted(path, {}, likely), sha256_of(path));
+  }
+}
+
 TEST_F(Trust, Table) {
   const auto key = file("key.pem", kPublic);
   const auto other = file("other.pem", kOtherPublic);
