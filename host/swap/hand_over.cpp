@@ -39,7 +39,11 @@ OrRefusal<void> HandOver::possible(const Generations& plugin) {
 
 bool HandOver::one_way(const Generations& plugin) {
   const auto& before = plugin.serving();
-  return before.state() == PluginState::Serving && !format(*plugin.candidate(), before);
+  return before.state() == PluginState::Serving && one_way(before, *plugin.candidate());
+}
+
+bool HandOver::one_way(const Instance& before, const Instance& after) {
+  return after.manifest()->exclusive && !format(after, before);
 }
 
 OrRefusal<void> HandOver::forward() {

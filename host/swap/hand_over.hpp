@@ -29,6 +29,9 @@ public:
   /// forward() has it read from disk, and there is no swap back.
   [[nodiscard]] static bool one_way(const Generations& plugin);
 
+  /// The same of any two, also once `before` has let go.
+  [[nodiscard]] static bool one_way(const Instance& before, const Instance& after);
+
   /// The old one lets go, the new one goes on. On failure back() is next.
   [[nodiscard]] OrRefusal<void> forward();
 

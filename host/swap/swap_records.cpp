@@ -2,6 +2,7 @@
 #include <host/plugin/generations.hpp>
 #include <host/plugin/staging.hpp>
 #include <host/plugin/verify.hpp>
+#include <host/swap/hand_over.hpp>
 #include <host/swap/swap_records.hpp>
 
 #include <sys/stat.h>
@@ -40,11 +41,6 @@ const KeptVersion& in_use(const SwapRecord& record) {
 /// What it is that stands in the place of the plugin's library; empty: plugins.toml holds.
 std::string in_place(const SwapRecord& record) {
   return record.quarantined || !record.now.configured ? in_use(record).copy : std::string{};
-}
-
-bool is_one_way(const Instance& before, const Instance& after) {
-  return after.manifest()->exclusive &&
-         !common_format(after.manifest()->state, before.manifest()->state);
 }
 
 /// Of the file that plugins.toml names, as it is now: an upgrade may have exchanged it since a
@@ -267,7 +263,8 @@ void SwapRecords::on_trial(
 }
 
 void SwapRecords::before_flip(const Generations& plugin) {
-  if (!untried_.contains(plugin.name()) || !is_one_way(plugin.serving(), *plugin.candidate()))
+  if (!untried_.contains(plugin.name()) ||
+      !HandOver::one_way(plugin.serving(), *plugin.candidate()))
     return;
   auto& record = records_.at(plugin.name());
   record = {.now = *record.on_trial, .before = in_use(record), .one_way = true};
@@ -308,7 +305,7 @@ std::string SwapRecords::committed(
         .rolled_back = rolled_back || goes_back(serving)};
     if (before != nullptr) {
       record.before = keep(*before, configured);
-      record.one_way = is_one_way(*before, serving);
+      record.one_way = HandOver::one_way(*before, serving);
     }
     records_[plugin.name()] = std::move(record);
     save();
