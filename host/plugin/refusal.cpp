@@ -319,7 +319,10 @@ constexpr std::array kSentences{
     Sentence{
         NothingToTakeBack,
         "has no version to go back to: none with other bytes is kept that served before it"},
-    Sentence{NoWayBack, "has no version to go back to: {} cannot go on from what {} writes"},
+    Sentence{
+        NoWayBack,
+        "has no version to go back to: {} cannot go on from what {} writes; swap to a version that "
+        "can"},
     Sentence{
         KeptChanged,
         "has no version to go back to: the copy of {} is not what it was; swap to {} by name, if "
