@@ -449,6 +449,8 @@ std::vector<std::string> Journal::remove_all(const void* owner) {
 void Journal::forget(const void* owner) {
   const std::lock_guard lock{state_->quiescence.mutex};
   std::erase_if(state_->withdrawn, [&](const auto& each) { return each->owner == owner; });
+  std::erase_if(
+      state_->stuck, [&](const auto& each) { return each->owner == owner && each->calls == 0; });
   std::erase(state_->aside, owner);
   std::erase(state_->withheld, owner);
   std::erase(state_->closed, owner);
