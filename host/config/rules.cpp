@@ -132,6 +132,35 @@ void check_plugins(const std::vector<PluginConfig>& plugins, std::vector<Problem
   }
 }
 
+void doubt_listeners(const Config& config, std::vector<std::string>& sentences) {
+  for (const auto& listener : config.listeners) {
+    const auto address = parse_address(listener.address);
+    if (listener.insecure || !address || address->loopback) continue;
+    if (listener.tls ? listener.verify_incoming : config.tls->verify_incoming) continue;
+    sentences.push_back(
+        "listener " + listener.name + " can be reached from other machines and takes anybody" +
+        (listener.tls ? ": say verify_incoming = true for it"
+                      : ", also in clear text: say verify_incoming = true in [tls]") +
+        ", or insecure = true");
+  }
+}
+
+void doubt_names(const std::vector<PluginConfig>& plugins, std::vector<std::string>& sentences) {
+  const auto in_metrics = [](const PluginConfig& plugin) {
+    auto name = plugin.name;
+    std::ranges::replace_if(
+        name, [](char c) { return c == '-' || c == '.'; }, '_');
+    return name;
+  };
+  for (const auto& plugin : plugins) {
+    const auto& first = *std::ranges::find(plugins, in_metrics(plugin), in_metrics);
+    if (&first == &plugin) continue;
+    sentences.push_back(
+        "the metrics of plugins " + first.name + " and " + plugin.name +
+        " are added up under one name: rename one");
+  }
+}
+
 } // namespace
 
 void check_rules(const Config& config, std::vector<Problem>& problems) {
@@ -143,15 +172,8 @@ void check_rules(const Config& config, std::vector<Problem>& problems) {
 
 std::vector<std::string> doubts(const Config& config) {
   std::vector<std::string> sentences;
-  if (!config.tls || config.tls->verify_incoming) return sentences;
-  for (const auto& listener : config.listeners) {
-    const auto address = parse_address(listener.address);
-    if (!listener.protocol.empty() || listener.insecure || !address || address->loopback) continue;
-    sentences.push_back(
-        "listener " + listener.name +
-        " can be reached from other machines and takes anybody, also in clear text: "
-        "say verify_incoming = true in [tls], or insecure = true");
-  }
+  if (config.tls) doubt_listeners(config, sentences);
+  doubt_names(config.plugins, sentences);
   return sentences;
 }
 

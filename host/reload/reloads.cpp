@@ -1,4 +1,5 @@
 #include <host/config/parse.hpp>
+#include <host/config/rules.hpp>
 #include <host/plugin/plugin_set.hpp>
 #include <host/plugin/staging.hpp>
 #include <host/plugin/verify.hpp>
@@ -383,6 +384,10 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
   routes_ = std::move(planned->routes);
   const auto problems = reloads_.around.judge(next_, routes_, warnings_);
   if (!problems.empty()) return joined(problems);
+  const auto told = doubts(config());
+  for (auto& doubt : doubts(next_)) {
+    if (std::ranges::find(told, doubt) == told.end()) warnings_.push_back(std::move(doubt));
+  }
   std::vector<const Instance*> asked_for; // other bytes alone keep nothing back: why_it_stays()
   for (const auto& fresh : fresh_) {
     if (!fresh.tried) asked_for.push_back(fresh.generation);

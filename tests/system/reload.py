@@ -109,6 +109,13 @@ class Follows(Reload):
         self.assertEqual(self.listening(server), before)
         self.assertEqual(self.plugins(server)["netrpc"]["generation"], 1)
 
+    def test_what_is_likely_not_meant_with_one_warning(self):
+        server = self.start(plugins={"a-b": NETRPC["netrpc"]})
+        self.write(server, plugins={"a-b": NETRPC["netrpc"], "a_b": swapped()["swapped"]})
+        warning = "the metrics of plugins a-b and a_b are added up"
+        self.assertIn(warning, command("reload", "--json", "--socket", server.socket))
+        self.assertNotIn(warning, command("reload", "--json", "--socket", server.socket))
+
     def test_plugins_that_come_and_go(self):
         server = self.start()
         self.assertEqual(self.says(server.address), b"", "nobody has the tag")

@@ -1,4 +1,5 @@
 #include <host/config/parse.hpp>
+#include <host/config/rules.hpp>
 
 #include <gtest/gtest.h>
 
@@ -20,6 +21,30 @@ std::string with_listener(std::string_view text) {
 std::string problems_of(std::string_view text) {
   const auto config = parse(text, "p.toml");
   return config ? "" : describe(config.error());
+}
+
+TEST(Doubts, AreHadOfAListenerWithTlsThatTakesAnybody) {
+  const auto of = [](const std::string& address, const std::string& setting) {
+    const std::string text = R"(
+[tls]
+ca = "ca"
+certificate = "c"
+key = "k"
+verify_incoming = true
+[[listener]]
+name = "a"
+protocol = "p"
+tls = true
+)";
+    return doubts(*parse(text + "address = \"" + address + "\"\n" + setting, "p.toml"));
+  };
+  EXPECT_EQ(
+      of("0.0.0.0:1", "verify_incoming = false"),
+      std::vector<std::string>{"listener a can be reached from other machines and takes anybody: "
+                               "say verify_incoming = true for it, or insecure = true"});
+  EXPECT_TRUE(of("0.0.0.0:1", "verify_incoming = true").empty());
+  EXPECT_TRUE(of("0.0.0.0:1", "verify_incoming = false\ninsecure = true").empty());
+  EXPECT_TRUE(of("127.0.0.1:1", "verify_incoming = false").empty());
 }
 
 TEST(Parse, ReadsEverySetting) {
