@@ -11,6 +11,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <cstdio>
 #include <functional>
 #include <iostream>
@@ -485,6 +486,19 @@ void add_commands(CLI::App& app, Order& order) {
       [&order] { order.carry_out = [&order] { return version(order.target.output); }; });
 }
 
+/// A peering token is JSON in base64 whose first key is "CA". Source: Consul.
+bool has_token(std::string_view word) {
+  return word.find("eyJDQSI6") != word.npos;
+}
+
+/// Other errors would say it again, and with it a secret, to whatever collects them.
+int refuse_token() {
+  return report(
+      Output::Text,
+      kUsage,
+      "a token is taken only so: switchyard peering establish [OPTIONS] PEER [TOKEN]");
+}
+
 } // namespace
 
 int run_command_line(int argc, char** argv) {
@@ -493,9 +507,11 @@ int run_command_line(int argc, char** argv) {
   Order order;
   add_commands(app, order);
   app.footer(kEpilogue); // after the commands, which would inherit it
+  const auto tokens = std::count_if(argv, argv + argc, has_token);
   try {
     app.parse(argc, argv);
   } catch (const CLI::RequiredError& error) {
+    if (tokens > 0) return refuse_token();
     const CLI::App* last = &app;
     while (!last->get_subcommands().empty())
       last = last->get_subcommands().front();
@@ -504,8 +520,11 @@ int run_command_line(int argc, char** argv) {
       return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
     return report(Output::Text, kUsage, "no such command: " + unknown.front() + "; see --help");
   } catch (const CLI::ParseError& error) {
+    if (tokens > 0 && error.get_exit_code() != 0) return refuse_token();
     return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
   }
+  if (app.got_subcommand("peering") && tokens > (has_token(order.peering.token) ? 1 : 0))
+    return refuse_token();
   return once_written(order.carry_out());
 }
 

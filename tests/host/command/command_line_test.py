@@ -61,6 +61,11 @@ class Usage(CommandLine):
         for words, unknown in (("statsu",), "statsu"), (("cluster", "peer"), "peer"):
             self.expect(USAGE, "", f"switchyard: no such command: {unknown}; see --help\n", *words)
 
+    def test_a_token_in_the_wrong_place_is_not_said_again(self):
+        token = "eyJDQSI6bnVsbH0="
+        for words in (token,), ("establish", token, "west"), ("establish", "west", f"--token={token}"), ("read", token):
+            self.expect(USAGE, "", "switchyard: a token is taken only so: switchyard peering establish [OPTIONS] PEER [TOKEN]\n", "peering", *words)
+
     def test_an_answer_that_cannot_be_written_is_a_failure(self):
         with open("/dev/full", "w") as full:
             done = subprocess.run([BINARY, "version"], stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
