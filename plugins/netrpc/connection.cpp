@@ -174,7 +174,12 @@ void Connection::pause_over(void* self) {
   readable(self, SY_OK, 0);
 }
 
+std::chrono::nanoseconds Connection::last_held_back() const {
+  return input_held_back_ ? loop_.deadlines.now() : resumed_;
+}
+
 void Connection::wait_to_read() {
+  if (std::exchange(input_held_back_, !takes_input())) resumed_ = loop_.deadlines.now();
   if (waiting_to_read_ || pause_.armed() || !may_read()) return;
   const auto status = connection_->api->wait_readable(connection_, &Connection::readable, this);
   if (status != SY_OK) return lose(status);

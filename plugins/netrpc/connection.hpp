@@ -103,6 +103,9 @@ protected:
   /// Bytes put out and not taken by the peer.
   [[nodiscard]] std::size_t queued() const { return writing_.size() + output().size(); }
 
+  /// When takes_input() was false last, as Deadlines::now().
+  [[nodiscard]] std::chrono::nanoseconds last_held_back() const;
+
   /// Closes a turn. Called last in an entry point: the connection may be gone afterwards.
   void end_turn();
 
@@ -133,6 +136,8 @@ private:
   std::vector<std::byte> writing_; ///< belongs to the host until written()
   Deadline overdue_;               ///< of writing_, or of the peer's goodbye
   Deadline pause_;                 ///< until then nothing is read
+  std::chrono::nanoseconds resumed_{};
+  bool input_held_back_ = false;
   bool waiting_to_read_ = false;
   bool turn_deferred_ = false;
   bool has_heir_ = false;

@@ -314,17 +314,19 @@ void Conversation::release_outgoing() {
   outgoing_.reset();
 }
 
-/// What is overdue waits for the whole connection, which has a limit of its own, and not for the
-/// peer of this stream. Gives it as much time again.
+/// What is overdue waits, or has waited, for the whole connection, which has a limit of its own,
+/// and not for the peer of this stream. Gives it as much time again.
 bool Conversation::waits_for_connection() {
-  if (outgoing_ && !outgoing_->overdue.armed()) {
-    if (!owner_.has_window(stream_)) return false;
-    loop_.deadlines.arm_after(outgoing_->overdue, loop_.config.write_timeout);
-    return true;
-  }
-  if (!incoming_ || owner_.may_begin(stream_)) return false;
-  loop_.deadlines.arm_after(incoming_->overdue, loop_.config.request_timeout);
-  return true;
+  const auto prolong = [this](Deadline& deadline, std::chrono::nanoseconds limit, bool waits) {
+    const auto now = loop_.deadlines.now();
+    const auto due = (waits ? now : owner_.last_unheard()) + limit;
+    if (due > now) loop_.deadlines.arm(deadline, due);
+    return due > now;
+  };
+  if (outgoing_ && !outgoing_->overdue.armed())
+    return prolong(outgoing_->overdue, loop_.config.write_timeout, owner_.has_window(stream_));
+  return incoming_ &&
+         prolong(incoming_->overdue, loop_.config.request_timeout, !owner_.may_begin(stream_));
 }
 
 void Conversation::overdue(void* self) {

@@ -77,6 +77,8 @@ private:
 
   [[nodiscard]] bool has_window(std::uint32_t id) override { return session().has_window(id); }
 
+  [[nodiscard]] std::chrono::nanoseconds last_unheard() const override { return last_held_back(); }
+
   void settle(Conversation& conversation) override;
   void time_out(Conversation& conversation) override;
 

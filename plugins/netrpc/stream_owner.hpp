@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -46,6 +47,10 @@ public:
 
   /// Whether the peer would take bytes of an answer now, if the connection did.
   [[nodiscard]] virtual bool has_window(std::uint32_t stream) = 0;
+
+  /// When the whole connection was last not read, as Deadlines::now(): what the peer has sent for
+  /// one stream could not come until then.
+  [[nodiscard]] virtual std::chrono::nanoseconds last_unheard() const { return {}; }
 
   /// `conversation` has gone on by itself, because an answer came. Ends it if it is over.
   virtual void settle(Conversation& conversation) = 0;

@@ -269,6 +269,25 @@ TEST_F(NetrpcLimits, ResetsAStreamWhosePeerOpensNoWindow) {
   EXPECT_TRUE(client.was_reset(stream));
 }
 
+TEST_F(NetrpcLimits, ResetsNoStreamWhoseWindowMayLieUnread) {
+  Endpoint endpoint;
+  offer("KVS.List", endpoint);
+  YamuxPeer client{open(kMulti)};
+  client.miserly = true;
+  const auto stream = client.open(request(1, "KVS.List"));
+  reply(endpoint.take(), std::string{"\xdb\x00\x10\x00\x00", 5} + std::string(0x100000, 'x'));
+  EXPECT_EQ(client.receive(stream, yamux::kWindow).size(), yamux::kWindow);
+  settle();
+  advance(20 * kSecond);
+  const std::string ping{"\x00\x02\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01", 12};
+  EXPECT_LT(stuff(client.socket(), ping), 2u << 20);
+  advance(10 * kSecond);
+  settle();
+  EXPECT_EQ(host.metric("streams"), 1);
+  advance(20 * kSecond);
+  EXPECT_THAT(host.closed(1), Each(SY_CLOSE_TIMED_OUT));
+}
+
 TEST_F(NetrpcLimits, KeepsNoRequestThatIsServedForAByteBehindIt) {
   constexpr std::uint32_t kSize = 200'000;
   YamuxPeer client{open(kMulti)};
