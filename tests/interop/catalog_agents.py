@@ -85,6 +85,16 @@ class Agents(unittest.TestCase):
         where = {"Adjustment": 0.0, "Error": 1.5, "Height": 1e-5, "Vec": [0.0] * 8}
         self.assertIn("too long", self.speaker.call("Coordinate.Update", pack(HERE | {"Node": "n" * 5000, "Coord": where}))[0])
 
+    def test_an_entry_is_deleted_only_at_the_index_that_is_given(self):
+        def write(method, op, **more):
+            entry = {"Kind": "service-defaults", "Name": "guarded"} | more
+            return self.speaker.call(method, pack(Inside([entry["Kind"], HERE | {"Op": op, "Entry": entry}])))
+
+        self.assertEqual(write("ConfigEntry.Apply", "upsert")[0], "")
+        last = self.ask("Status.RaftStats", {})["LastIndex"]
+        deleted = [write("ConfigEntry.Delete", "delete-cas", ModifyIndex=index)[1]["Deleted"] for index in range(last + 1, 0, -1)]
+        self.assertEqual((deleted[0], sum(deleted)), (False, 1))
+
     def test_no_command_comes_into_the_log_that_would_hold_every_server(self):
         def write(kind, **entry):
             return self.speaker.call("ConfigEntry.Apply", pack(Inside([kind, HERE | {"Op": "upsert", "Entry": {"Kind": kind} | entry}])))[0]

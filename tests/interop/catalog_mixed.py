@@ -207,6 +207,9 @@ class Mixed(unittest.TestCase):
         gone = Inside(["exported-services", {"Datacenter": "dc1", "Entry": entry, "Op": "delete", "Token": ""}])
         error, _ = self.ours.speaker.call("ConfigEntry.Delete", pack(gone))
         self.assertEqual(error, "a server of the cluster is a Consul that does not know exported-services")
+        guarded = {"Datacenter": "dc1", "Entry": {"Kind": "service-defaults", "Name": "web"}, "Op": "delete-cas"}
+        error, _ = self.ours.speaker.call("ConfigEntry.Delete", pack(Inside(["service-defaults", guarded])))
+        self.assertEqual(error, "a server of the cluster is a Consul that does not know delete-cas")
         for method in "Catalog.Register", "Catalog.Deregister":
             error, _ = self.ours.speaker.call(method, pack({"Datacenter": "dc1", "Node": "n1", "Address": "10.0.0.1", "PeerName": "there"}))
             self.assertEqual(error, "a server of the cluster is a Consul that does not know peers")

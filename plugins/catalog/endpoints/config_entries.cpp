@@ -118,18 +118,30 @@ void prepare_request(consul::ConfigEntryRequest& request, For purpose) {
   kKinds.at(request.kind)(bytes, purpose); // Body has refused what is no kind
 }
 
+/// What of `request` a server of 1.8 could not apply; empty: nothing.
+std::string unknown_to_consul(const consul::ConfigEntryRequest& request) {
+  if (request.kind == kExportedServices) return request.kind;
+  return request.op == "delete-cas" ? request.op : "";
+}
+
 void judge_and_propose(
     Server& server,
     const CallPointer& call,
     consul::ConfigEntryRequest& request,
     Router::Here here,
     Server::Finish finish) {
-  if (request.kind == kExportedServices && server.has_consul_servers().value_or(false))
-    return call->fail("a server of the cluster is a Consul that does not know " + request.kind);
   if (request.entry.bytes.size() > kEntryMax)
     return call->fail("the config entry has more than 16 MiB, with all its fields written out");
   const auto machine = server.machine();
   if (!machine) return server.held_calls().take(call);
+  if (const auto novelty = unknown_to_consul(request); !novelty.empty()) {
+    const auto mixed = server.has_consul_servers();
+    if (!mixed.has_value())
+      return server.router().again(
+          call, terms_of_write(server, request.datacenter), std::move(here));
+    if (*mixed)
+      return call->fail("a server of the cluster is a Consul that does not know " + novelty);
+  }
   const auto head = consul::decode_config_entry_head(request.entry.bytes);
   if (!head) return call->fail("codec.decoder: " + head.error().message());
   const auto* entry = request.op.starts_with("delete") ? nullptr : &request.entry;
@@ -182,9 +194,8 @@ void erase(
     consul::ConfigEntryRequest& request,
     Router::Here here) {
   prepare_request(request, For::Deleting);
-  // Source: Consul 1.11, ConfigEntryDeleteResponse. A server of 1.8 could not apply it, and sees no
-  // entry of this kind.
-  const auto checks = request.op == "delete-cas" && request.kind == kExportedServices;
+  // Source: Consul 1.11, ConfigEntryDeleteResponse.
+  const auto checks = request.op == "delete-cas";
   if (!checks) request.op = "delete";
   propose(server, call, request, std::move(here), [checks](Call& answered, std::string_view done) {
     if (!checks) return reply_empty(answered);
