@@ -25,7 +25,7 @@ constexpr std::chrono::nanoseconds kLeaderPatience = std::chrono::minutes{10};
 constexpr std::chrono::seconds kLeaveLimit{10};
 
 constexpr const char* kNoRoom = "unpacked, the archive takes more than half of what is free in the "
-                                "catalog's data_dir on the leader";
+                                "catalog's data_dir on the leader: make room there";
 
 /// What an archive says of `state`. Consul has the term of the last command there; it has no
 /// meaning to who restores. Nothing while raft is being replaced.
@@ -240,7 +240,7 @@ void Dialogue::restore() {
     return refuse(kNoLeader);
   if (*mixed && knows_of_peers(source_of(file)))
     return fail("a server of the cluster is a Consul that does not know the peerings or exports in "
-                "this archive");
+                "this archive: remove such servers first");
   const auto why = client_.wait(connections_.restore(file, meta->index));
   if (!why.empty()) return fail("Raft error when restoring snapshot: " + why);
   server_.host().log(

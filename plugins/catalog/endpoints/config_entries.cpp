@@ -131,7 +131,8 @@ void judge_and_propose(
     Router::Here here,
     Server::Finish finish) {
   if (request.entry.bytes.size() > kEntryMax)
-    return call->fail("the config entry has more than 16 MiB, with all its fields written out");
+    return call->fail("the config entry has more than 16 MiB, with all its fields written out: "
+                      "give it fewer or shorter elements");
   const auto machine = server.machine();
   if (!machine) return server.held_calls().take(call);
   if (const auto novelty = unknown_to_consul(request); !novelty.empty()) {
