@@ -102,9 +102,8 @@ std::uint64_t Machine::applied() {
 
 std::vector<std::string> Machine::apply(std::span<const sy_raft_entry> entries) {
   if (entries.empty()) return {};
-  const auto now = LockDelays::Clock::now();
   const sessions::Delayed delayed = [&](const std::string& key, std::chrono::nanoseconds delay) {
-    lock_delays_.add(key, delay, now);
+    lock_delays_.add(key, delay, LockDelays::Clock::now());
   };
   auto store = this->store();
   auto transaction = store->begin();
