@@ -353,6 +353,21 @@ class Catalog(Clustered):
         self.assertEqual(healthy.keys(), {member.at for member in members})
         self.assertFalse(healthy[frozen.at])
 
+    def test_a_swap_makes_no_server_look_unhealthy(self):
+        leader = self.leader_of(self.cluster(3))
+        speaker, alive = self.speaker(leader), ("", [1, 1, 1])
+
+        def seen():
+            error, health = speaker.call("Operator.ServerHealth", pack({}))
+            return error, [server["SerfStatus"] for server in health.get("Servers") or ()]
+
+        until(lambda: seen() == alive, "all have answered")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            swap = pool.submit(command, "plugin", "swap", "catalog", "--socket", leader.server.socket)
+            while not swap.done():
+                self.assertEqual(seen(), alive)
+            swap.result()
+
     def test_a_follower_that_stops_holds_no_call_for_its_leader(self):
         members = self.cluster(3, catalog={"rpc_hold_timeout": "60s"})
         leader = self.leader_of(members)

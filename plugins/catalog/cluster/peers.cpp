@@ -10,6 +10,7 @@ namespace switchyard::catalog {
 namespace {
 
 // As serf says whether a member is there. Source: hashicorp/serf 0.9, MemberStatus.
+constexpr std::int64_t kUnknown = 0;
 constexpr std::int64_t kAlive = 1;
 constexpr std::int64_t kFailed = 4;
 
@@ -31,8 +32,9 @@ bool is_healthy(
 void Peers::start() {
   const std::lock_guard lock{mutex_};
   leads_ = true;
+  started_ = Workers::Clock::now();
   workers_.cancel(next_);
-  next_ = workers_.at(Workers::Clock::now(), [this] { ask_all(); });
+  next_ = workers_.at(started_, [this] { ask_all(); });
 }
 
 void Peers::stop() {
@@ -128,6 +130,13 @@ void Peers::note(
     if (stats && !peer.leader && stats->software.empty()) consuls_.insert(peer.id);
   }
   if (stats) answered_(peer);
+}
+
+bool Peers::has_looked() const {
+  const std::lock_guard lock{mutex_};
+  if (seen_.empty()) return false;
+  const auto awaited = [](const auto& seen) { return seen.second.serf_status == kUnknown; };
+  return std::ranges::none_of(seen_, awaited) || Workers::Clock::now() >= started_ + kPeriod;
 }
 
 bool Peers::any_is_consul() const {

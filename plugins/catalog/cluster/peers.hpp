@@ -59,6 +59,10 @@ public:
   /// What the last period has shown.
   [[nodiscard]] consul::OperatorHealthReply health() const;
 
+  /// Whether that means anything yet: all have answered or failed since start(), or have had a
+  /// period for it.
+  [[nodiscard]] bool has_looked() const;
+
   /// Whether one has last answered as no server of ours does.
   [[nodiscard]] bool any_is_consul() const;
 
@@ -83,6 +87,7 @@ private:
   const Listed listed_;
   mutable std::mutex mutex_;
   bool leads_ = false;
+  Workers::Clock::time_point started_;
   Workers::Alarm next_;
   std::map<std::string, consul::ServerHealth> seen_; ///< by id
   std::set<std::string> consuls_;                    ///< their ids, also from an earlier term

@@ -106,8 +106,16 @@ void set_autopilot(
 
 /// Only the leader knows.
 void server_health(
-    Server& server, const CallPointer& call, consul::DCSpecificRequest&, Router::Here) {
+    Server& server,
+    const CallPointer& call,
+    consul::DCSpecificRequest& request,
+    Router::Here here) {
+  const auto looked = server.peers().has_looked();
   auto reply = server.peers().health();
+  const auto now = Call::Clock::now();
+  const auto may_wait = now < call->hold(server.config().rpc_hold_timeout, now);
+  if ((!looked && may_wait) || reply.servers->empty())
+    return server.router().again(call, terms_of_write(server, request.datacenter), std::move(here));
   for (auto& peer : *reply.servers)
     peer.name = server.name_of(peer.id);
   reply_structure(*call, reply);
