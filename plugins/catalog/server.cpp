@@ -128,6 +128,7 @@ Server::Server(const Host& host, Config config)
           config_.rpc_hold_timeout,
           raft_,
           leadership_,
+          [this] { return is_blank(); },
           workers_,
           outstanding_,
           metrics_},
@@ -549,6 +550,16 @@ void Server::propose(
   const auto status = raft_.propose(command, config_.apply_timeout, done);
   static_cast<void>(pending.release());
   if (status != SY_OK) done(not_begun(status));
+}
+
+bool Server::is_blank() const {
+  const auto machine = this->machine();
+  if (!machine || machine->applied() != 0 || leadership_.ready()) return false;
+  bool blank = true; // unless the log has no command
+  static_cast<void>(raft_.state([&](const sy_raft_state& state) {
+    blank = state.applied_index == 0 || state.snapshot_index != 0; // which is still to be restored
+  }));
+  return blank;
 }
 
 std::optional<bool> Server::has_consul_servers() const {

@@ -64,6 +64,10 @@ public:
   /// This server leads, and an archive has taken the place of its state.
   void restored();
 
+  /// True while this server has applied nothing, and cannot tell that there is nothing: a new one
+  /// hears of its leader long before a snapshot has come.
+  [[nodiscard]] bool is_blank() const;
+
   /// True when a server of the cluster is a Consul 1.8: a command that it does not know ends it.
   /// Such a server has an agent, which gives its node metadata; one of ours has none.
   /// Nothing while this plugin or raft is being swapped.

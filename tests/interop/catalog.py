@@ -353,6 +353,21 @@ class Catalog(Clustered):
         self.assertEqual(healthy.keys(), {member.at for member in members})
         self.assertFalse(healthy[frozen.at])
 
+    def test_a_server_that_has_only_heard_of_its_leader_does_not_say_that_there_is_nothing(self):
+        (new,) = self.cluster(3, started=1, catalog={"rpc_hold_timeout": "1s"})
+        leader = next(peer for peer in self.ask(new, "Status.Peers", {}) if peer.decode() != new.at)
+        heartbeat = {"ProtocolVersion": 3, "Term": 1000, "Leader": leader}
+        with wire.dial(new.server.address) as connection:
+
+            def has_heard():
+                wire.send(connection, b"\x00" + pack(heartbeat))  # AppendEntries
+                return self.ask(new, "Status.Leader", {})
+
+            wire.send(connection, b"\x01")  # Raft
+            until(has_heard, "it has heard")
+        error, _ = self.speaker(new).call("Catalog.ListNodes", pack({"AllowStale": True}))
+        self.assertIn("No cluster leader", error)
+
     def test_a_swap_makes_no_server_look_unhealthy(self):
         leader = self.leader_of(self.cluster(3))
         speaker, alive = self.speaker(leader), ("", [1, 1, 1])

@@ -65,6 +65,7 @@ Router::Router(
     std::chrono::nanoseconds hold,
     const RaftConsensus& raft,
     const Leadership& leadership,
+    std::function<bool()> is_blank,
     Workers& workers,
     Outstanding& outstanding,
     const Metrics& metrics)
@@ -73,6 +74,7 @@ Router::Router(
       hold_{hold},
       raft_{raft},
       leadership_{leadership},
+      is_blank_{std::move(is_blank)},
       workers_{workers},
       outstanding_{outstanding},
       metrics_{metrics},
@@ -80,7 +82,8 @@ Router::Router(
 
 bool Router::is_here(const Terms& terms) const {
   if (!is_local(terms)) return false;
-  return terms.own || (terms.read && terms.stale && leadership_.ever()) || leadership_.ready();
+  return terms.own || (terms.read && terms.stale && leadership_.ever() && !is_blank_()) ||
+         leadership_.ready();
 }
 
 bool Router::is_local(const Terms& terms) const {

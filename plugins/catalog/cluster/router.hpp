@@ -46,6 +46,7 @@ public:
       std::chrono::nanoseconds hold,
       const RaftConsensus& raft,
       const Leadership& leadership,
+      std::function<bool()> is_blank,
       Workers& workers,
       Outstanding& outstanding,
       const Metrics& metrics);
@@ -105,6 +106,7 @@ private:
   const std::chrono::nanoseconds hold_;
   const RaftConsensus& raft_;
   const Leadership& leadership_;
+  const std::function<bool()> is_blank_; ///< as Server::is_blank()
   Workers& workers_;
   Outstanding& outstanding_;
   const Metrics& metrics_;

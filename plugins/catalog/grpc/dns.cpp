@@ -23,8 +23,10 @@ constexpr std::size_t kRequestMax = kTcpBytesMax + 16;
 std::string answer(Server& server, const dns::Query& query, Protocol protocol) {
   dns::Reply reply;
   reply.code = dns::Code::ServerFailure;
-  // One that has never had a leader is not to say, with authority, that there is no such name.
-  if (const auto machine = server.machine(); machine && server.leadership().ever()) {
+  // One that knows nothing of its cluster yet is not to say, with authority, that there is no such
+  // name.
+  if (const auto machine = server.machine();
+      machine && server.leadership().ever() && !server.is_blank()) {
     reply = look_up_name(*machine->snapshot(), server.config(), query);
   }
   if (protocol == PROTOCOL_TCP) return encode_reply(query, reply, kTcpBytesMax);

@@ -18,6 +18,9 @@ using subscribe::SubscribeRequest;
 constexpr const char* kReplaced =
     "subscription closed by server, client must reset state and resubscribe";
 
+constexpr const char* kBlank = "this server has nothing of the catalog yet: ask another";
+constexpr std::chrono::milliseconds kBlankInterval{50};
+
 /// The older form is that of Consul 1.9 to 1.12.
 const std::string& key_of(const SubscribeRequest& request) {
   return request.has_namedsubject() ? request.namedsubject().key() : request.key();
@@ -65,6 +68,13 @@ Task<GrpcStatus>
 subscribe_to(Server& server, Streams& streams, GrpcCall& call, SubscribeRequest request) {
   if (auto refused = refusal(server, request)) co_return *std::move(refused);
   const Streams::Stream stream{streams, call};
+  const auto until = Workers::Clock::now() + server.config().rpc_hold_timeout;
+  while (server.is_blank() && !stream.over()) {
+    const auto now = Workers::Clock::now();
+    if (now >= until) co_return GrpcStatus{SY_GRPC_UNAVAILABLE, kBlank, {}};
+    server.workers().at(now + kBlankInterval, [signal = stream.signal()] { signal->give(); });
+    co_await *stream.signal();
+  }
   const auto replacements = server.watches().replacements();
   const bool connect = request.topic() == subscribe::ServiceHealthConnect;
   HealthView view{key_of(request), peer_of(request), connect, request.index()};
