@@ -54,6 +54,7 @@ Config parse_config(std::string_view json) {
   table.read("min_ping_interval", config.min_ping_interval);
   table.read("write_timeout", config.write_timeout);
   table.read("message_memory", config.message_memory, 1 << 20, INT64_MAX);
+  table.read("memory_quota", config.memory_quota, 64 << 20, INT64_MAX);
   read_where(table, "reflection", config.reflection);
   table.read("direct_listeners", config.direct_listeners, "a list of names of listeners");
   table.read("max_connection_age", config.max_connection_age);

@@ -46,6 +46,9 @@ struct Config {
   /// Bytes of messages that clients have sent and services have not answered, of all connections.
   std::uint64_t message_memory = 0; ///< 0: default_message_memory()
 
+  /// Bytes of all that gRPC's servers allocate, beyond which they cancel calls, whoever's.
+  std::uint64_t memory_quota = 0; ///< 0: half of process_memory(), or twice message_memory
+
   /// Where tools may ask for the schemas of services: SY_GRPC_ON_….
   std::uint32_t reflection = SY_GRPC_ON_EXTERNAL;
 

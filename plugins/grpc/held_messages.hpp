@@ -35,8 +35,10 @@ private:
   std::atomic<bool> told_ = false;
 };
 
-/// A quarter of the memory that this process may have (the machine's, or the limit of its cgroup),
-/// but 256 MiB at least.
+/// Bytes that this process may have: the machine's, or the limit of its cgroup.
+[[nodiscard]] std::uint64_t process_memory();
+
+/// A quarter of that, but 256 MiB at least.
 [[nodiscard]] std::uint64_t default_message_memory();
 
 } // namespace switchyard::grpc

@@ -120,11 +120,12 @@ void Instance::start() {
   start_library();
   queue_ = std::make_unique<CompletionQueue>();
   queue_->start(host_, loops_api_.count);
+  const auto quota = make_quota(config_);
   for (const bool external : {false, true}) {
     for (const bool direct : {false, true}) {
       if (direct && config_.direct_listeners.empty()) continue;
-      servers_[external][direct] =
-          std::make_unique<Server>(ServerRole{external, direct}, config_, environment_, *queue_);
+      servers_[external][direct] = std::make_unique<Server>(
+          ServerRole{external, direct}, config_, quota, environment_, *queue_);
     }
   }
 }

@@ -1,6 +1,7 @@
 #include <switchyard/failure.hpp>
 
 #include <plugins/grpc/call.hpp>
+#include <plugins/grpc/held_messages.hpp>
 #include <plugins/grpc/refusal.hpp>
 #include <plugins/grpc/server.hpp>
 
@@ -10,6 +11,7 @@
 #include <grpc/grpc_posix.h>
 #include <grpc/grpc_security.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <string>
@@ -58,8 +60,12 @@ std::vector<grpc_arg> arguments_of(ServerRole role, const Config& config) {
   return arguments;
 }
 
-grpc_server* create(ServerRole role, const Config& config) {
+grpc_server* create(ServerRole role, const Config& config, const Quota& quota) {
   auto arguments = arguments_of(role, config);
+  auto& shared = arguments.emplace_back();
+  shared.type = GRPC_ARG_POINTER;
+  shared.key = const_cast<char*>(GRPC_ARG_RESOURCE_QUOTA);
+  shared.value.pointer = {quota.get(), grpc_resource_quota_arg_vtable()};
   const grpc_channel_args all{arguments.size(), arguments.data()};
   auto* const server = grpc_server_create(&all, nullptr);
   if (server == nullptr) throw Failure{SY_INTERNAL, "gRPC does not start a server"};
@@ -68,16 +74,25 @@ grpc_server* create(ServerRole role, const Config& config) {
 
 } // namespace
 
+Quota make_quota(const Config& config) {
+  const auto usual = std::max(process_memory() / 2, 2 * config.message_memory);
+  const auto bytes = config.memory_quota != 0 ? config.memory_quota : usual;
+  Quota quota{grpc_resource_quota_create("servers"), &grpc_resource_quota_unref};
+  grpc_resource_quota_resize(quota.get(), std::min<std::uint64_t>(bytes, INT64_MAX));
+  return quota;
+}
+
 Server::Server(
     ServerRole role,
     const Config& config,
+    const Quota& quota,
     const CallEnvironment& environment,
     const CompletionQueue& queue)
     : environment_{environment},
       queue_{queue},
       external_{role.external},
       clear_{grpc_insecure_server_credentials_create()},
-      server_{create(role, config)} {
+      server_{create(role, config, quota)} {
   grpc_server_register_completion_queue(server_, queue_.get(), nullptr);
   grpc_server_start(server_);
   for (std::size_t count = 0; count < kWaiting; ++count) {

@@ -19,6 +19,11 @@ struct ServerRole {
   bool direct; ///< gRPC has the clients' sockets themselves
 };
 
+using Quota = std::unique_ptr<grpc_resource_quota, decltype(&grpc_resource_quota_unref)>;
+
+/// Of Config::memory_quota, for all servers together; each holds it as long as it needs to.
+[[nodiscard]] Quota make_quota(const Config& config);
+
 /// One server of gRPC's core: connections in, calls out to the services that are registered.
 class Server {
 public:
@@ -27,6 +32,7 @@ public:
   Server(
       ServerRole role,
       const Config& config,
+      const Quota& quota,
       const CallEnvironment& environment,
       const CompletionQueue& queue);
   ~Server();

@@ -29,6 +29,7 @@ MIB = 1 << 20
 
 class Attack(unittest.TestCase):
     WRITE_TIMEOUT = "2s"
+    MORE = {}
 
     def setUp(self):
         self.server = self.enterContext(Server(
@@ -37,7 +38,7 @@ class Attack(unittest.TestCase):
                 {"name": "server", "address": "127.0.0.1:0"},
                 {"name": "grpc", "address": "127.0.0.1:0", "protocol": "grpc.external"},
             ],
-            plugins={"grpc": {"library": "grpc.so", "config": {"write_timeout": self.WRITE_TIMEOUT, "message_memory": 32 * MIB}}, "echo": {"library": "grpc_echo.so"}},
+            plugins={"grpc": {"library": "grpc.so", "config": {"write_timeout": self.WRITE_TIMEOUT, "message_memory": 32 * MIB} | self.MORE}, "echo": {"library": "grpc_echo.so"}},
         ))  # fmt: skip
         self.witness = Witness(self.server.addresses["grpc"])
         self.addCleanup(self.witness.kill)
@@ -300,6 +301,26 @@ class Held(Attack):
             return self.server.status()["connections"]["closed"]["timed_out"] > 0
 
         self.assertTrue(settles(is_given_up), "still open long after write_timeout")
+        self.account()
+
+
+class Scattered(Attack):
+    MORE = {"memory_quota": 64 * MIB}
+
+    def test_bytes_of_a_message_that_each_keep_a_buffer(self):
+        """The one attack that others may notice."""
+        self.witness.end()
+        client = self.attacker()
+        client.settle()
+        client.send(opened(1), reset(1), opened(3))
+        client.send_data(3, b"\0" + MIB.to_bytes(4, "big"))
+        with contextlib.suppress(Closed):
+            for _ in range(256 * MIB // 16_000):
+                client.send_data(1, bytes(16_000))
+                client.send_data(3, b"x")
+        self.assertTrue(settles(lambda: self.count("calls") == 0), "its call goes on")
+        self.witness = Witness(self.server.addresses["grpc"])
+        self.addCleanup(self.witness.kill)
         self.account()
 
 
