@@ -137,6 +137,11 @@ public:
   /// Puts the last_contact() of the core before this one in the place of when this was made.
   void inherit_last_contact(Time contact) noexcept { last_contact_ = contact; }
 
+  /// Whom the core before this one has followed in this term; before anything is received.
+  void inherit_leader(std::string_view id, std::string_view address) {
+    if (role_ == Role::Follower) set_leader(id, address);
+  }
+
   [[nodiscard]] const Ballot& ballot() const noexcept { return ballot_; }
 
   [[nodiscard]] const TermRuns& log() const noexcept { return log_; }

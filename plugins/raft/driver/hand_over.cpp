@@ -23,6 +23,11 @@ Kind read(const json::object& object, std::string_view key) {
   return *read;
 }
 
+template <class Kind>
+void read_if_told(const json::object& object, std::string_view key, Kind& into) {
+  if (object.contains(key)) into = read<Kind>(object, key);
+}
+
 } // namespace
 
 /// Addresses and sentences are bytes of others; what is no UTF-8 in them passes as it is.
@@ -37,7 +42,10 @@ std::string encode(const HandOver& handed) {
       {"commit_index", handed.commit_index},
       {"leads", handed.leads},
       {"machine_error", handed.machine_error},
-      {"silence", handed.silence}});
+      {"silence", handed.silence},
+      {"overwritten", handed.overwritten},
+      {"leader_id", handed.leader_id},
+      {"leader_address", handed.leader_address}});
 }
 
 HandOver decode_hand_over(std::span<const std::byte> text) {
@@ -60,8 +68,11 @@ HandOver decode_hand_over(std::span<const std::byte> text) {
       read<std::uint64_t>(object, "snapshot_index"),
       read<std::uint64_t>(object, "commit_index"),
       read<bool>(object, "leads"),
-      read<std::string>(object, "machine_error"),
-      object.contains("silence") ? read<std::uint64_t>(object, "silence") : 0};
+      read<std::string>(object, "machine_error")};
+  read_if_told(object, "silence", handed.silence);
+  read_if_told(object, "overwritten", handed.overwritten);
+  read_if_told(object, "leader_id", handed.leader_id);
+  read_if_told(object, "leader_address", handed.leader_address);
   if (handed.last_term > handed.ballot.term || handed.snapshot_index > handed.commit_index ||
       handed.commit_index > handed.last_index) {
     refuse("its numbers contradict each other");

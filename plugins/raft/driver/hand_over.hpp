@@ -22,7 +22,12 @@ struct HandOver {
   std::uint64_t commit_index = 0;
   bool leads = false;        ///< nobody has taken the leadership over: try to have it again at once
   std::string machine_error; ///< why the state machine that is registered is given nothing more
-  std::uint64_t silence = 0; ///< sy_raft_state.last_contact; early versions do not tell it
+
+  // Early versions do not tell these.
+  std::uint64_t silence = 0;              ///< sy_raft_state.last_contact
+  std::uint64_t overwritten = UINT64_MAX; ///< the first entry replaced with no state machine there
+  std::string leader_id{};                ///< whom it follows
+  std::string leader_address{};
 
   friend bool operator==(const HandOver&, const HandOver&) = default;
 };

@@ -121,7 +121,7 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   const ForeignMark foreign{*disk_, at.value_or(0)};
   const auto marked = foreign.is_there();
   lock.lock();
-  if (machine_ != machine || ending_) return false;
+  if (machine_ != machine || ending_ || quiet_) return false; // overwritten_ may be handed over
   if (status == SY_REVOKED || !at) {
     machine_ = nullptr; // it is about to be unbound
     return false;

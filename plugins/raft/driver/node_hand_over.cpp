@@ -75,7 +75,10 @@ HandOver Node::quiet() {
       core_->commit_index(),
       led_,
       machine_error_,
-      silence()};
+      silence(),
+      overwritten_,
+      led_ ? "" : leader_.id,
+      led_ ? "" : leader_.address};
 }
 
 void Node::hush() {
@@ -142,9 +145,12 @@ void Node::take_over(const HandOver& handed, int lock) {
     const auto uptime = static_cast<std::uint64_t>(now().time_since_epoch().count());
     machine_failed_at_ = now() - std::chrono::nanoseconds{std::min(handed.silence, uptime)};
     core_->inherit_last_contact(machine_failed_at_);
+    core_->inherit_leader(handed.leader_id, handed.leader_address);
+    overwritten_ = handed.overwritten;
     led_ = handed.leads;
   });
-  if (std::exchange(led_, false)) campaign();
+  if (std::exchange(led_, false)) return campaign();
+  turn([](Core&, Time, Effects&) {}); // which makes its leader known
 }
 
 void Node::campaign() {

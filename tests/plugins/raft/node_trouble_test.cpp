@@ -598,6 +598,12 @@ protected:
     EXPECT_EQ(sender->errors[0].get_future().get(), "");
   }
 
+  void hand_over_and_back() {
+    const auto text = encode(node->quiet());
+    node->let_go();
+    node->take_over(decode_hand_over(std::as_bytes(std::span{text})), node->lock());
+  }
+
   const std::shared_ptr<Leader> leader = std::make_shared<Leader>();
   const std::string members = raftwire::encode_configuration(founders(3));
   raftwire::InstallSnapshotRequest request{};
@@ -638,6 +644,29 @@ TEST_F(RaftReceiving, GoesOnWithNoStateWhoseEntriesALeaderHasReplaced) {
     ASSERT_TRUE(comes([&] { return !trouble().empty(); }));
     EXPECT_THAT(trouble(), testing::HasSubstr("applied 3, which has been replaced"));
   }
+}
+
+TEST_F(RaftReceiving, HandsOverWhatALeaderHasReplaced) {
+  one.persistent = true;
+  make();
+  begin_with(one);
+  send_entries(2);
+  ASSERT_TRUE(comes([&] { return one.written().size() == 3; }));
+  restart();
+  node->begin({});
+  send_entries(3);
+  hand_over_and_back();
+  node->bind(one.machine());
+  ASSERT_TRUE(comes([&] { return !trouble().empty(); }));
+  EXPECT_THAT(trouble(), testing::HasSubstr("applied 3, which has been replaced"));
+}
+
+TEST_F(RaftReceiving, HandsOverWhomItFollows) {
+  make();
+  begin_with(one);
+  send_entries(2);
+  hand_over_and_back();
+  EXPECT_EQ(node->quiet().leader_address, "s2:1");
 }
 
 TEST_F(RaftReceiving, IsNotWellUntilItHasRoomForASnapshot) {
