@@ -387,7 +387,8 @@ private:
   /// core does not know all that was committed, and a persistent one does.
   std::uint64_t overwritten_ = UINT64_MAX;
   std::string machine_error_;
-  Time machine_failed_at_{};         ///< since when, if there is one
+  Time machine_failed_at_{};                   ///< since when, if there is one
+  std::optional<std::uint64_t> failed_behind_; ///< what was applied then
   std::string snapshot_error_;       ///< why the leader's last was not taken; until something is
   std::optional<Time> machine_seen_; ///< when it last had one
   Time gives_way_after_{};           ///< when it cannot apply and leads again

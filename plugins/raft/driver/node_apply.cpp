@@ -183,7 +183,11 @@ void Node::tell_ended(const Effects& effects, std::unique_lock<std::mutex>& lock
 
 void Node::machine_failed(std::string text) {
   machine_error_ = std::move(text);
-  machine_failed_at_ = now();
+  // The state is no younger for another version that has got no further.
+  if (!failed_behind_ || applied_ > *failed_behind_) {
+    failed_behind_ = applied_;
+    machine_failed_at_ = now();
+  }
   host_.log(SY_LOG_ERROR, "nothing more is applied: " + machine_error_);
   give_way();
 }
