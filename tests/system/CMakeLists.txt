@@ -188,4 +188,5 @@ if(DEBIAN_PYTHON)
   endif()
   switchyard_system_test(stored_plugins PYTHON ${DEBIAN_PYTHON} LABELS beside)
   switchyard_system_test(swap_interfaces PYTHON ${DEBIAN_PYTHON} LABELS beside)
+  set_tests_properties(system:swap_interfaces PROPERTIES TIMEOUT 1200)  # in a soak ten streams last a minute, three at a time
 endif()

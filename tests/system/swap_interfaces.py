@@ -3,6 +3,7 @@
 
 import json
 import pathlib
+import select
 import shutil
 import tempfile
 import threading
@@ -158,36 +159,36 @@ class Interfaces(unittest.TestCase):
             ],
             plugins={name: {"library": self.directory / f"{name}.so"} for name in names},
         ) as server:
-            streams, refusals, queries = [], [], 0
+            streams, queries, refusals = [], [], []
+            self.addCleanup(lambda: [stream.go_on.set() for stream in streams])
             for number in range(20):
-                name = ["netrpc", "grpc"][number % 2]
+                name = ["grpc", "netrpc"][number % 2]
                 file = {"netrpc": ["netrpc_next.so", "netrpc.so"][number // 2 % 2], "grpc": "grpc.so"}[name]
-                if name == "grpc" and len(streams) < 3:  # each on a generation of its own
+                if name == "grpc":  # each on a generation of its own
                     streams.append(LongStream(server.addresses["grpc"]))
-                with wire.dial(server.address) as connection:
-                    both = wire.request(0, "Answer.Now") + wire.request(1, "Answer.Later")
-                    wire.call(connection, both, wire.response(0, "Answer.Now"), bytes([wire.RPC]))
-                    before = self.plugin(server, name)
-                    if len(before["generations"]) == 3 and not refusals:  # later on the streams end by themselves
-                        said = command("plugin", "swap", name, self.directory / file, "--socket", server.socket, expected=1).strip()
-                        self.assertRegex(said, rf"plugin {name}: has 3 generations and swap.generations is 3: wait until one has left \(")
-                        for old in before["generations"][1:]:
-                            self.assertIn(f"generation {old['generation']}", said)
-                        refusals.append(said)
-                        for stream in streams:
-                            stream.go_on.set()
-                    self.assertTrue(settles(lambda: len(self.plugin(server, name)["generations"]) < 3, LIMIT))
-                    self.swap(server, name, file)
-                    if name == "netrpc":
+                if len(streams) == 3:
+                    said = command("plugin", "swap", name, self.directory / file, "--socket", server.socket, expected=1).strip()
+                    self.assertRegex(said, rf"plugin {name}: has 3 generations and swap.generations is 3: wait until one has left \(")
+                    for old in self.plugin(server, name)["generations"][1:]:
+                        self.assertRegex(said, rf"generation {old['generation']}: [1-9]\d* connection")
+                    refusals.append(said)
+                    self.assertEqual(streams.pop(0).end(), [])
+                self.assertTrue(settles(lambda: len(self.plugin(server, name)["generations"]) < 3, LIMIT))
+                queries.append(self.enterContext(wire.dial(server.address)))
+                both = wire.request(0, "Answer.Now") + wire.request(1, "Answer.Later")
+                wire.call(queries[-1], both, wire.response(0, "Answer.Now"), bytes([wire.RPC]))
+                self.assertEqual(select.select(queries, [], [], 0)[0], [], "they are blocked")
+                self.swap(server, name, file)
+                self.assertTrue(all(stream.thread.is_alive() for stream in streams))
+                while name == "netrpc" and queries:
+                    with queries.pop() as connection:
                         answer = wire.response(1, "Answer.Later")
                         self.assertEqual(wire.read_exactly(connection, len(answer)), answer)
-                        queries += 1
             for stream in streams:
                 self.assertEqual(stream.end(), [])
-            self.assertGreaterEqual(len(refusals), 1)
             for name in ("netrpc", "grpc"):
                 self.alone(server, name)
-            print(f"{len(streams)} streams, {queries} blocked queries, a swap had to wait: {refusals[0]}")
+            print(f"10 streams, 20 blocked queries, {len(refusals)} swaps had to wait: {refusals[0]}")
 
 
 class LongStream:
@@ -222,8 +223,9 @@ class LongStream:
         self.begun.set()
 
     def end(self):
+        self.go_on.set()
         self.thread.join(LIMIT)
-        return self.errors
+        return ["it does not end"] if self.thread.is_alive() else self.errors
 
 
 class UnaryCalls:
