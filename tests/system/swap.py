@@ -465,9 +465,13 @@ class EverySecondVersionBad(Swap):
                 for name, sentence in self.AT_ITS_END.items():
                     bad = self.swap(server, "swapped", version(f"swapped_{name}"))[-1]["generation"]
                     self.assertTrue(settles(lambda: callers.words[name] > 0))
-                    self.good_again()
+                    with wire.dial(server.address) as held:
+                        wire.call(held, b"", f"{name}\n".encode(), bytes([SWAPPED]))
+                        self.good_again()
+                        self.assertEqual(wire.read_to_end(held), b"")
                     self.assertRegex(self.why(), sentence.format(bad))
             self.assertEqual(callers.end(), [])
+            self.assertEqual(set(+callers.words) - {"turns_bad"}, {"good", *self.AT_ITS_END}, "none that was refused has had a client")
             account = load.end()
             self.assertEqual(account["errors"], [])
             print(f"{account['calls']} calls of net/rpc, words of versions: {dict(callers.words)}", flush=True)
