@@ -72,8 +72,21 @@ class Templates(unittest.TestCase):
             run(folder, *step)
         tested = run(folder, *way["test"])
         print(f"{language}: from nothing to a tested plugin in {time.monotonic() - began:.0f} s\n{tested}")
+        plugin = folder / way["plugin"]  # `cargo test` has checked another build
         for isolation in ("none", "process"):
-            self.served(folder / way["plugin"], isolation)
+            self.served(plugin, isolation)
+        self.killed(plugin)
+        report = run(folder, "switchyard-plugin", "check", *([] if server.SOAK else ["--quick"]), str(plugin))
+        self.assertRegex(report, rf"swaps +passed .* {1000 if server.SOAK else 20} swaps")
+        self.assertNotIn("in memory", " ".join(report.split()))
+
+    def killed(self, plugin):
+        with serving(plugin, "process") as running:
+            child = lambda: running.status()["plugins"][0]["process"].get("pid")  # noqa: E731
+            os.kill(first := child(), signal.SIGKILL)
+            self.assertTrue(settles(lambda: child() not in (None, 0, first)))
+            with wire.dial(running.address) as connection:
+                self.assertEqual(ask(connection, b"ann"), b"hello, ann\n")
 
     def served(self, plugin, isolation):
         with serving(plugin, isolation, host={"loops": 1}) as running:  # where the drain has begun for one, it has for all
