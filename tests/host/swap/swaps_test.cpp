@@ -420,6 +420,14 @@ TEST_F(Swapping, SaysWhatKeepsOneThatHasFailed) {
       HasSubstr("no peer answers; its code stays in memory: 1 thread left"));
 }
 
+TEST_F(Swapping, EndsWhenTooMuchCodeHasStayed) {
+  start({"one"});
+  const auto file = yard.put("fail_with_thread");
+  for (int tries = 0; tries < 16; ++tries)
+    ASSERT_THAT(answer(swaps->swap("one", file)), HasSubstr("no peer"));
+  EXPECT_THAT(answer(swaps->swap("one", file)), HasSubstr("the code of 16 generations"));
+}
+
 TEST_F(Swapping, GoesBackWhenALoopDoesNotFollow) {
   start({"one"});
   stuck = "loop 1 is stuck";
