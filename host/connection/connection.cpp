@@ -186,8 +186,9 @@ void Connection::readable() {
 }
 
 void Connection::finish_read(sy_status status, std::size_t transferred) {
-  const BoundaryCrossed crossed{place_ ? "the end of a read" : "", plugin_of(place_)};
-  std::exchange(read_done_, nullptr)(read_context_, status, transferred);
+  const auto done = std::exchange(read_done_, nullptr);
+  const char* const function = place_ ? "the end of a read" : "";
+  call_plugin(function, plugin_of(place_), done, read_context_, status, transferred);
 }
 
 sy_status
@@ -318,8 +319,8 @@ void Connection::writable() {
 
 void Connection::finish_write(sy_status status, std::size_t transferred) {
   const auto write = std::exchange(write_, nullptr);
-  const BoundaryCrossed crossed{place_ ? "the end of a write" : "", plugin_of(place_)};
-  write->done(write->context, status, transferred);
+  const char* const function = place_ ? "the end of a write" : "";
+  call_plugin(function, plugin_of(place_), write->done, write->context, status, transferred);
 }
 
 sy_status Connection::shutdown_write() {

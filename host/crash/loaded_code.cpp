@@ -1,3 +1,4 @@
+#include <host/crash/boundary.hpp>
 #include <host/crash/loaded_code.hpp>
 
 #include <sys/syscall.h>
@@ -134,6 +135,7 @@ std::optional<CodePlace> place_of(const ucontext_t& context) noexcept {
   const auto [counter, stack] = counter_and_stack(context);
   if (const auto place = place_at(counter)) return place;
   auto place = caller_on(stack);
+  if (!place) place = place_at(current_boundary.code);
   if (place) place->called = true;
   return place;
 }

@@ -48,8 +48,8 @@ private:
 [[nodiscard]] std::uintptr_t program_counter(const ucontext_t& context) noexcept;
 
 /// The plugin whose code that is, or else the one that has called it at some depth: the first
-/// return address into a plugin on the stack, which may also be a leftover. For that signal's
-/// handler.
+/// return address into a plugin on the stack, which may also be a leftover; without one, what
+/// call_plugin() has called. For that signal's handler.
 [[nodiscard]] std::optional<CodePlace> place_of(const ucontext_t& context) noexcept;
 
 } // namespace switchyard::host

@@ -262,10 +262,14 @@ net::awaitable<void> run(std::shared_ptr<Dial> dial) {
   error.struct_size = sizeof error;
   error.code = status;
   dial->text.copy(error.text, sizeof error.text - 1);
-  {
-    const BoundaryCrossed crossed{"the end of a dial", dial->owner.plugin.c_str()};
-    dial->done(dial->context, status, dial->connection, &error);
-  }
+  call_plugin(
+      "the end of a dial",
+      dial->owner.plugin.c_str(),
+      dial->done,
+      dial->context,
+      status,
+      dial->connection,
+      &error);
   dial->owner.ended(dial->owner.dials);
 }
 

@@ -22,12 +22,17 @@ CloseReason refusal(const ServedCode& code, const Connection& connection, sy_sta
 
 /// The descriptor form: once it is taken the connection is known by its hang-up alone.
 Taken serve_descriptor(Connection& connection, std::uint32_t protocol, const ServedCode& code) {
-  const BoundaryCrossed crossed{"serve_descriptor()", code.services.plugin.c_str()};
   const Connection::Ptr kept{&connection}; // detach() gives up the reference of whoever serves it
   sy_descriptor descriptor{};
   descriptor.struct_size = sizeof descriptor;
   if (connection.detach(descriptor) != SY_OK) return CloseReason::AtCapacity;
-  const auto status = code.api.serve_descriptor(code.instance, protocol, &descriptor);
+  const auto status = call_plugin(
+      "serve_descriptor()",
+      code.services.plugin.c_str(),
+      code.api.serve_descriptor,
+      code.instance,
+      protocol,
+      &descriptor);
   if (status == SY_OK) return {};
   const auto reason = refusal(code, connection, status);
   connection.take_back(descriptor);
@@ -72,8 +77,13 @@ Taken serve_protocol(Connection& connection, std::uint32_t protocol, const Serve
   if (mode == ServeMode::Descriptor && !connection.is_secured() &&
       code.api.serve_descriptor != nullptr) // an isolated one gets the descriptor elsewhere
     return serve_descriptor(connection, protocol, code);
-  const BoundaryCrossed crossed{"serve()", code.services.plugin.c_str()};
-  const auto status = code.api.serve(code.instance, protocol, &connection);
+  const auto status = call_plugin(
+      "serve()",
+      code.services.plugin.c_str(),
+      code.api.serve,
+      code.instance,
+      protocol,
+      &connection);
   if (status == SY_OK) return {};
   const auto reason = refusal(code, connection, status);
   connection.leave_plugin();

@@ -50,10 +50,7 @@ sy_status post(const sy_host* host, std::uint32_t loop, sy_callback run, void* c
   if (owner.phase == ServicePhase::Stopped) return SY_CANCELLED;
   owner.posts.fetch_add(1, std::memory_order_relaxed);
   boost::asio::post(loops[loop]->loop.executor(), [run, context, &owner] {
-    {
-      const BoundaryCrossed crossed{"a posted function", owner.plugin.c_str()};
-      run(context);
-    }
+    call_plugin("a posted function", owner.plugin.c_str(), run, context);
     owner.ended(owner.posts);
   });
   return SY_OK;
@@ -75,10 +72,7 @@ sy_status start_timer(
   waiting.async_wait([made = std::move(made)](boost::system::error_code) {
     const auto run = std::exchange(made->fire, nullptr);
     if (run == nullptr) return; // stopped
-    {
-      const BoundaryCrossed crossed{"a timer's function", made->owner.plugin.c_str()};
-      run(made->context);
-    }
+    call_plugin("a timer's function", made->owner.plugin.c_str(), run, made->context);
     made->owner.ended(made->owner.timers);
   });
   return SY_OK;

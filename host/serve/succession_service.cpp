@@ -50,8 +50,14 @@ sy_status pass_on(const sy_host* host, sy_connection* given, sy_bytes state) {
   const auto name_before = connection.protocol();
   const auto& name = heir->generation.manifest()->protocols[heir->protocol].name;
   auto place_before = connection.change_place(std::move(place), name);
-  const BoundaryCrossed crossed{"inherit()", taker.plugin.c_str()};
-  const auto status = taker.lineage->inherit(taker.lineage->context, heir->protocol, given, state);
+  const auto status = call_plugin(
+      "inherit()",
+      taker.plugin.c_str(),
+      taker.lineage->inherit,
+      taker.lineage->context,
+      heir->protocol,
+      given,
+      state);
   if (status != SY_OK) place = connection.change_place(std::move(place_before), name_before);
   return status;
 }
