@@ -10,13 +10,19 @@ from versions import VersionCase
 
 @unittest.skipIf(SANITIZED, "a sanitizer ends a process that crashes in its own way")
 class Crash(VersionCase):
-    INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_recurses")
+    INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_recurses", "swapped_throw_in_serve")
 
     def test_of_an_exhausted_stack_is_told_too(self):
         self.write(library=self.directory / "swapped_recurses.so")
         process = self.start()
         self.assertEqual(self.crash(process), -signal.SIGSEGV)
         self.assertRegex(process.log, r"crashed signal=11 \(SIGSEGV\) thread=loop-\d+ in plugin swapped generation 1 ")
+
+    def test_by_an_exception_that_leaves_a_plugin_is_that_plugins(self):
+        self.write(library=self.directory / "swapped_throw_in_serve.so")
+        process = self.start()
+        self.assertEqual(self.crash(process), -signal.SIGABRT)
+        self.assertRegex(process.log, r"(?s)bad luck.*crashed signal=6 .* plugin swapped generation 1 .*serve\(\) of plugin swapped")
 
     def test_by_a_signal_from_outside_is_no_plugins(self):
         self.write()

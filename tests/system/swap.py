@@ -470,8 +470,11 @@ class EverySecondVersionBad(Swap):
                         self.good_again()
                         self.assertEqual(wire.read_to_end(held), b"")
                     self.assertRegex(self.why(), sentence.format(bad))
+            for name in "block_in_drain", "good":  # last, for its code stays
+                self.swap(server, "swapped", version(f"swapped_{name}"))
+            self.assertTrue(settles(lambda: "drain() did not return" in self.why()))
             self.assertEqual(callers.end(), [])
-            self.assertEqual(set(+callers.words) - {"turns_bad"}, {"good", *self.AT_ITS_END}, "none that was refused has had a client")
+            self.assertEqual(set(+callers.words) - {"turns_bad", "block_in_drain"}, {"good", *self.AT_ITS_END}, "none that was refused has had a client")
             account = load.end()
             self.assertEqual(account["errors"], [])
             print(f"{account['calls']} calls of net/rpc, words of versions: {dict(callers.words)}", flush=True)

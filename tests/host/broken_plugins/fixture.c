@@ -104,7 +104,7 @@ __attribute__((constructor)) static void construct(void) {
 #endif
 
 #if defined(MISSING_SYMBOL)
-int no_such_function(void);
+int no_such_function(void) __asm__("_ZN2no13such_functionEv"); /* as C++ would name it */
 #endif
 #if defined(MISSING_LIBRARY)
 int function_of_a_library_that_is_not_installed(void);

@@ -189,12 +189,16 @@ __attribute__((destructor)) static void unloaded(void) {
 }
 #endif
 
+void throw_exception(void); /* throws.cpp */
+
 static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* connection) {
   const sy_bytes says = {SAYS, sizeof SAYS - 1};
   size_t written = 0;
 #if defined(CRASH_IN_SERVE)
   (void)puts("last words");
   __builtin_trap();
+#elif defined(THROW_IN_SERVE)
+  throw_exception();
 #elif defined(HANG_IN_SERVE)
   for (;;)
     pause();
@@ -260,6 +264,10 @@ drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* contex
   (void)instance, (void)deadline;
 #if defined(HANG_IN_DRAIN)
   (void)done, (void)context;
+#elif defined(BLOCK_IN_DRAIN)
+  (void)done, (void)context;
+  for (;;)
+    pause();
 #elif defined(LINGER_ON_LOOP)
   only.context = context;
   only.told = (uintptr_t)done;
