@@ -6,6 +6,7 @@
 #include <atomic>
 #include <charconv>
 #include <csignal>
+#include <cstdlib>
 #include <fcntl.h>
 #include <fstream>
 #include <poll.h>
@@ -23,6 +24,7 @@ constexpr int kReaderLimitMs = 500;
 
 std::array<struct sigaction, 65> before; // what the handler gives way to
 std::atomic<int> record{-1};
+std::atomic<pid_t> process{0}; // a child that a plugin forks has the handler too
 std::atomic<bool> reporting{false};
 
 /// Text put together without memory, for signal handlers; source: signal-safety(7).
@@ -51,6 +53,12 @@ private:
   char text_[kRecordMax];
   std::size_t size_ = 0;
 };
+
+/// A reader that has stopped is not to keep the process alive, with its sockets.
+void say(const Line& line) noexcept {
+  pollfd room{STDERR_FILENO, POLLOUT, 0};
+  if (::poll(&room, 1, kReaderLimitMs) > 0) line.write_to(STDERR_FILENO);
+}
 
 std::string_view name_of(int signal) noexcept {
   switch (signal) {
@@ -97,16 +105,13 @@ void report(int signal, bool sent, const ucontext_t& context) noexcept {
        << " sha256=" << place.sha256.data() << " signal=" << static_cast<std::uint64_t>(signal)
        << " function=" << function << "\n";
   kept.write_to(record);
-
-  // A reader that has stopped is not to keep the process alive, with its sockets.
-  pollfd room{STDERR_FILENO, POLLOUT, 0};
-  if (::poll(&room, 1, kReaderLimitMs) > 0) line.write_to(STDERR_FILENO);
+  say(line);
 }
 
 void handle(int signal, siginfo_t* info, void* context) {
   if (!reporting.exchange(true)) {
-    const auto sent = info->si_code <= 0 && info->si_pid != ::getpid();
-    report(signal, sent, *static_cast<const ucontext_t*>(context));
+    const auto sent = info->si_code <= 0 && info->si_pid != process;
+    if (::getpid() == process) report(signal, sent, *static_cast<const ucontext_t*>(context));
   } else {
     // Another thread writes its report, which this one would end with the process.
     const timespec report_limit{1, 0};
@@ -124,6 +129,7 @@ bool install_crash_box(const std::string& file) {
   const int made = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   static_cast<void>(::fallocate(made, FALLOC_FL_KEEP_SIZE, 0, kRecordMax)); // the disk may fill
   if (const int old = record.exchange(made); old >= 0) ::close(old);
+  process = ::getpid();
 
   struct sigaction action {};
 
@@ -133,6 +139,14 @@ bool install_crash_box(const std::string& file) {
   for (const int signal : kFatal)
     ::sigaction(signal, &action, &before[static_cast<std::size_t>(signal)]);
   return made >= 0;
+}
+
+void make_exit_a_crash() {
+  static_cast<void>(std::atexit([] {
+    if (::gettid() == ::getpid()) return;
+    say(Line{} << "switchyard: exit() was called while the server was to go on\n");
+    std::abort();
+  }));
 }
 
 std::optional<CrashRecord> parse_crash_record(std::string_view text) {

@@ -24,6 +24,9 @@ struct CrashRecord {
 /// False when `file` cannot be made: then there is only the line.
 [[nodiscard]] bool install_crash_box(const std::string& file);
 
+/// From now on exit() on any thread but the main one, which only a plugin calls, ends in SIGABRT.
+void make_exit_a_crash();
+
 /// The record that a process before this one has left in `file`. Nothing when it has not crashed.
 [[nodiscard]] std::optional<CrashRecord> read_crash_record(const std::string& file);
 

@@ -213,6 +213,7 @@ public:
       if (const auto sentence = records_->crashed(*crash)) log_->error("{}", *sentence);
     }
     if (!install_crash_box(file)) log_->warn("a crash would leave no record: {}", file);
+    make_exit_a_crash();
     for (const auto& sentence : records_->overlay(config))
       log_->warn("{}", sentence);
     return std::nullopt;

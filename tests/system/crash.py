@@ -10,7 +10,7 @@ from versions import VersionCase
 
 @unittest.skipIf(SANITIZED, "a sanitizer ends a process that crashes in its own way")
 class Crash(VersionCase):
-    INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_recurses", "swapped_throw_in_serve")
+    INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_recurses", "swapped_throw_in_serve", "swapped_exit_in_serve", "swapped_child_crashes")
 
     def test_of_an_exhausted_stack_is_told_too(self):
         self.write(library=self.directory / "swapped_recurses.so")
@@ -23,6 +23,19 @@ class Crash(VersionCase):
         process = self.start()
         self.assertEqual(self.crash(process), -signal.SIGABRT)
         self.assertRegex(process.log, r"(?s)bad luck.*crashed signal=6 .* plugin swapped generation 1 .*serve\(\) of plugin swapped")
+
+    def test_is_what_a_plugin_that_exits_leads_to(self):
+        self.write(library=self.directory / "swapped_exit_in_serve.so")
+        process = self.start()
+        self.assertEqual(self.crash(process), -signal.SIGABRT)
+        self.assertRegex(process.log, r"exit\(\) was called .*\n.*crashed signal=6 .* plugin swapped generation 1 ")
+
+    def test_of_a_plugins_child_is_not_the_servers(self):
+        self.write(library=self.directory / "swapped_child_crashes.so")
+        process = self.start()
+        self.assertEqual(self.says(), b"child_crashes\n")
+        process.stop()
+        self.assertNotIn("crashed", process.log + self.start().log)
 
     def test_by_a_signal_from_outside_is_no_plugins(self):
         self.write()

@@ -4,6 +4,7 @@
 #include <switchyard/tls.h>
 
 #include <sys/resource.h>
+#include <sys/wait.h>
 
 #include <fcntl.h>
 #include <sched.h>
@@ -199,6 +200,12 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   __builtin_trap();
 #elif defined(THROW_IN_SERVE)
   throw_exception();
+#elif defined(EXIT_IN_SERVE)
+  exit(0);
+#elif defined(CHILD_CRASHES)
+  const pid_t child = fork();
+  if (child == 0) abort();
+  (void)waitpid(child, NULL, 0);
 #elif defined(HANG_IN_SERVE)
   for (;;)
     pause();
