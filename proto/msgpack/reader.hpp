@@ -78,6 +78,9 @@ public:
     return progress_ == Progress::Good;
   }
 
+  /// Bytes that keep_element() was told of.
+  [[nodiscard]] std::size_t kept() const noexcept { return kept_; }
+
   /// Bytes taken so far.
   [[nodiscard]] std::size_t size() const noexcept { return at_; }
 

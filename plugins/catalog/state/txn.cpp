@@ -50,7 +50,10 @@ std::size_t size_of(const consul::TxnResult& result) {
            (result.kv->value ? result.kv->value->size() : 0);
   std::vector<std::byte> bytes;
   consul::encode(result, bytes);
-  return sizeof result + bytes.size();
+  msgpack::Reader reader{bytes, kStateLimits}; // it counts what lists take
+  consul::TxnResult again;
+  consul::read_structure(reader, consul::TxnResult::structure(), &again);
+  return sizeof result + bytes.size() + reader.kept();
 }
 
 /// The operations of one transaction, each table's by its own function.

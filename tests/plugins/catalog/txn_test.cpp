@@ -88,6 +88,16 @@ TEST_F(Txn, IsDoneButTellsNoResultsThatAreTooLarge) {
   EXPECT_THROW(static_cast<void>(txn::read(*state, operations)), Refusal);
 }
 
+TEST_F(Txn, CountsResultsAsTheyAreInMemory) {
+  constexpr std::size_t kTags = 100'000;
+  auto set = service("set", "n1", "web");
+  set.service->service.tags.emplace(kTags);
+  ASSERT_FALSE(apply({node("set", "n1"), set}).errors);
+  const std::vector gets(
+      1 + txn::kResultsMax / (kTags * sizeof(std::string)), service("get", "n1", "web"));
+  EXPECT_THROW(static_cast<void>(txn::read(*store->snapshot(), gets)), Refusal);
+}
+
 TEST_F(Txn, GivesAllResultsTheSameIndexAndOnlyAGetItsValue) {
   const auto response = apply({kv("set", "a"), kv("get", "a"), kv("delete", "a"), kv("set", "b")});
   ASSERT_TRUE(response.results);
