@@ -62,4 +62,5 @@ if(NOT "${CMAKE_C_FLAGS}" MATCHES "-fsanitize=")
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/outside_templates.py --verbose)
   set_tests_properties(sdk_outside_echo sdk_outside_templates PROPERTIES LABELS "system;beside" TIMEOUT 900 ENVIRONMENT
     "SWITCHYARD_BUILD=${PROJECT_BINARY_DIR};SWITCHYARD_BINARY=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/switchyard")
+  set_tests_properties(sdk_outside_templates PROPERTIES TIMEOUT 2700) # a soak swaps 11 MB of Rust 1000 times
 endif()
