@@ -1,5 +1,6 @@
 """switchyard as the tests start it: configuration to file, ports 0, ready when its log says so."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -79,10 +80,16 @@ class Server(Process):
             return json.loads(control.makefile().readline())
 
     def descriptors_at_rest(self):
-        """Counted once it has closed its end of every connection to the control socket, which it does after the answer."""
+        """Counted once it has closed its end of every connection to the control socket, which it does after the answer.
+
+        Without pipes under a sanitizer: UBSan has one for a moment whenever a thread meets a type that it has not checked yet."""
         if not settles(lambda: self.proc("net/unix").count(f" {self.socket}\n") == 1):
             raise AssertionError(f"a connection to {self.socket} stays open")
-        return self.descriptors()
+        targets = []
+        for descriptor in pathlib.Path(f"/proc/{self.pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):  # it was closed meanwhile
+                targets.append(os.readlink(descriptor))
+        return sum(not (SANITIZED and target.startswith("pipe:")) for target in targets)
 
     def status(self):
         return self.ask("status")

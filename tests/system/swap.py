@@ -59,6 +59,10 @@ class Swap(unittest.TestCase):
         """Waits until one generation of `name` is left."""
         self.assertTrue(settles(lambda: len(self.plugin(server, name)["generations"]) == 1))
 
+    def assert_descriptors(self, server, count):
+        if not settles(lambda: server.descriptors_at_rest() == count):
+            self.assertEqual(server.descriptors_at_rest(), count)
+
     def mapped(self, server):
         return set(re.findall(r"\S+/plugins/\S+\.so", server.proc("maps")))
 
@@ -85,8 +89,7 @@ class UnderLoad(Swap):
             self.assertEqual(account["errors"], [])
             self.assertGreater(account["sessions"], SWAPS // 2)
             self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
-            settles(lambda: server.descriptors() == descriptors)
-            self.assertEqual(server.descriptors(), descriptors)
+            self.assert_descriptors(server, descriptors)
             (threads, memory), (threads_after, memory_after) = sizes
             self.assertEqual(threads_after, threads)
             if not SANITIZED:
@@ -396,8 +399,7 @@ class Rehearsal(Swap):
             self.assertEqual(callers.end(), [])
             self.alone(server, "swapped")
             self.assertEqual(server.status()["stuck_loops"], [])
-            settles(lambda: server.descriptors() == descriptors)
-            self.assertEqual(server.descriptors(), descriptors)
+            self.assert_descriptors(server, descriptors)
 
     def test_who_has_installed_such_a_file_is_told_of_the_next_start(self):
         shutil.copy(version("swapped_good"), version("installed"))
