@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <dlfcn.h>
+#include <filesystem>
 #include <link.h>
 #include <mutex>
 #include <vector>
@@ -14,11 +15,12 @@ namespace {
 
 using enum RefusalCode;
 
-/// Takes dlerror's text apart; glibc's words, elf/dl-lookup.c and elf/dl-load.c.
+/// Takes dlerror's text apart; glibc's words, elf/dl-lookup.c, dl-load.c and dl-version.c.
 Refusal load_refusal(
     std::string_view plugin, std::string_view path, const std::string& staged, std::string text) {
   constexpr std::string_view kUndefined = "undefined symbol: ";
   constexpr std::string_view kNoLibrary = ": cannot open shared object file: No such file";
+  constexpr std::string_view kVersion = ": version `";
   if (const auto at = text.find(kUndefined); at != std::string::npos) {
     const auto symbol = text.substr(at + kUndefined.size());
     const auto name = symbol.substr(0, symbol.find_first_of(" ,\t"));
@@ -28,6 +30,12 @@ Refusal load_refusal(
     const auto missing = text.substr(0, at);
     return missing == staged ? refuse(CopyMissing, plugin, {path, staged})
                              : refuse(LibraryMissing, plugin, {path, missing});
+  }
+  if (const auto at = text.find(kVersion);
+      at != std::string::npos && text.ends_with("(required by " + staged + ')')) {
+    const auto library = std::filesystem::path{text.substr(0, at)}.filename().string();
+    const auto version = text.substr(at + kVersion.size());
+    return refuse(LibraryTooOld, plugin, {path, version.substr(0, version.find('\'')), library});
   }
   if (text.starts_with(staged + ": ")) text.erase(0, staged.size() + 2);
   return refuse(LoadFailed, plugin, {path, text});

@@ -149,6 +149,10 @@ constexpr std::array kSentences{
         "it "
         "is built"},
     Sentence{LibraryMissing, "{} cannot be loaded: {} is missing: install its package"},
+    Sentence{
+        LibraryTooOld,
+        "{} cannot be loaded: it needs version {} of {}, which this system lacks: build it on a "
+        "system that is no newer than this one"},
     Sentence{CopyMissing, "{} cannot be loaded: its copy {} is missing: plugin swap makes another"},
     Sentence{LoadFailed, "{} cannot be loaded: {}"},
     Sentence{DescriptorInvalid, "{} has a wrong descriptor: {}"},

@@ -61,6 +61,7 @@ enum class RefusalCode : std::uint8_t {
   ProbeExit,
   SymbolUndefined,
   LibraryMissing,
+  LibraryTooOld,
   CopyMissing,
   LoadFailed,
   DescriptorInvalid,
