@@ -18,7 +18,6 @@ namespace switchyard::host {
 
 namespace {
 
-constexpr std::array kFatal{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS};
 constexpr std::size_t kRecordMax = 1024; // bytes, also of the line
 constexpr int kReaderLimitMs = 500;
 
@@ -136,7 +135,7 @@ bool install_crash_box(const std::string& file) {
   action.sa_sigaction = &handle;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   sigemptyset(&action.sa_mask);
-  for (const int signal : kFatal)
+  for (const int signal : kFatalSignals)
     ::sigaction(signal, &action, &before[static_cast<std::size_t>(signal)]);
   return made >= 0;
 }

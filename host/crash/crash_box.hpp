@@ -1,11 +1,16 @@
 #pragma once
 
+#include <array>
+#include <csignal>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace switchyard::host {
+
+inline constexpr std::array kFatalSignals{
+    SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS};
 
 /// What a fatal signal left behind of the process that it ended.
 struct CrashRecord {
@@ -18,10 +23,10 @@ struct CrashRecord {
   friend bool operator==(const CrashRecord&, const CrashRecord&) = default;
 };
 
-/// From now on SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP and SIGSYS write a line to
-/// standard error and a record to `file`, whose former contents are lost, before they end the
-/// process as they would have: by the same signal, at the same instruction, with the same core.
-/// False when `file` cannot be made: then there is only the line.
+/// From now on kFatalSignals write a line to standard error and a record to `file`, whose former
+/// contents are lost, before they end the process as they would have: by the same signal, at the
+/// same instruction, with the same core. False when `file` cannot be made: then there is only the
+/// line.
 [[nodiscard]] bool install_crash_box(const std::string& file);
 
 /// From now on exit() on any thread but the main one, which only a plugin calls, ends in SIGABRT.

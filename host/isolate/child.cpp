@@ -201,7 +201,7 @@ private:
     auto library = Library::open({}, path, staged, verified.platform);
     if (!library) return fail(&error, SY_INVALID, library.error().text);
     library_ = *std::move(library);
-    const auto [code, offset] = library_.code();
+    const auto [code, offset] = Library::code_of(staged);
     code_.emplace(code.data(), code.size(), offset, name, generation, sha256);
     api_ = &library_.descriptor();
     if (const auto judged = check_descriptor({}, path, *api_, verified); !judged)

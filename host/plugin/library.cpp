@@ -90,13 +90,13 @@ const sy_plugin& Library::descriptor() const {
   return library_.get<const sy_plugin>(SY_PLUGIN_SYMBOL);
 }
 
-Library::Code Library::code() const {
+Library::Code Library::code_of(const std::string& staged) {
   struct Found {
     const std::string& path;
     std::uintptr_t base = 0;
     std::uintptr_t begin = 0; ///< from there
     std::uintptr_t end = 0;
-  } found{staged_};
+  } found{staged};
 
   dl_iterate_phdr(
       [](dl_phdr_info* object, std::size_t, void* context) {

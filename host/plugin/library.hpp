@@ -38,7 +38,9 @@ public:
     std::size_t offset; ///< of the first, as addr2line counts
   };
 
-  [[nodiscard]] Code code() const;
+  /// Of the copy at `staged`, also while its constructors run; empty when it is not mapped. Takes
+  /// nothing from the heap.
+  [[nodiscard]] static Code code_of(const std::string& staged);
 
   /// Runs its destructors and unmaps it. False: it is still mapped, and stays for good.
   [[nodiscard]] bool unload();

@@ -34,7 +34,7 @@ OrRefusal<PluginCode> PluginCode::load(const ControlCaller& call, const StagedPl
   });
   if (!loaded) return loaded.error();
   if (!*library) return library->error();
-  const auto [code, offset] = (*library)->code();
+  const auto [code, offset] = Library::code_of(plugin.staged);
   return PluginCode{
       *std::move(*library),
       LoadedCode{code.data(), code.size(), offset, plugin.name, plugin.generation, plugin.sha256}};

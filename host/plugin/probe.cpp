@@ -1,3 +1,4 @@
+#include <host/json/member.hpp>
 #include <host/plugin/child_process.hpp>
 #include <host/plugin/control_call.hpp>
 #include <host/plugin/probe.hpp>
@@ -79,8 +80,9 @@ struct Heard {
     }
   }
 
-  /// The last step it has begun, and the verdict if there is one.
+  /// The last step it has begun, where it has crashed as a clause, and the verdict if there is one.
   std::string step = "before it was loaded";
+  std::string place;
   std::optional<json::object> verdict;
 
   void read_answer() {
@@ -91,9 +93,8 @@ struct Heard {
       const auto value = json::parse({line.data(), line.size()}, ec);
       if (ec || !value.is_object()) continue; // the plugin's own doing
       const auto& said = value.get_object();
-      if (const auto* begun = said.if_contains("step"); begun != nullptr && begun->is_string()) {
-        step = std::string{begun->get_string()};
-      }
+      if (const auto begun = text(said, "step"); !begun.empty()) step = begun;
+      if (const auto offset = text(said, "offset"); !offset.empty()) place = " at offset " + offset;
       if (said.contains("verdict")) verdict = said;
     }
   }
@@ -157,7 +158,11 @@ OrRefusal<void> probe_plugin(
     return refuse(
         ProbeSignal,
         request.plugin,
-        {request.path, heard.step, std::to_string(number), ::strsignal(number), last_words});
+        {request.path,
+         heard.step + heard.place,
+         std::to_string(number),
+         ::strsignal(number),
+         last_words});
   }
   if (WEXITSTATUS(status) != 0 || !heard.verdict) {
     return refuse(

@@ -1,3 +1,6 @@
+#include <host/crash/crash_box.hpp>
+#include <host/crash/loaded_code.hpp>
+#include <host/crash/signal_stack.hpp>
 #include <host/plugin/child_process.hpp>
 #include <host/plugin/descriptor.hpp>
 #include <host/plugin/library.hpp>
@@ -13,6 +16,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdio>
 #include <string>
 #include <unistd.h>
 
@@ -32,14 +36,44 @@ std::string read_all(int from) {
   }
 }
 
-void say(const json::object& line) {
-  auto text = json::serialize(line) + '\n';
-  for (std::string_view rest{text}; !rest.empty();) {
+void write_answer(std::string_view rest) noexcept {
+  while (!rest.empty()) {
     const auto written = ::write(kProbeAnswer, rest.data(), rest.size());
     if (written < 0 && errno == EINTR) continue;
     if (written < 0) ::_exit(1); // nobody listens
     rest.remove_prefix(static_cast<std::size_t>(written));
   }
+}
+
+void say(const json::object& line) {
+  write_answer(json::serialize(line) + '\n');
+}
+
+std::string tried; // path of the copy
+
+/// The heap may be what is broken. Should the loader be, the process dies of that instead.
+void tell_offset(int signal, siginfo_t*, void* context) {
+  const auto [code, offset] = Library::code_of(tried);
+  const LoadedCode known{code.data(), code.size(), offset, {}, 0, {}};
+  if (const auto place = place_of(*static_cast<const ucontext_t*>(context))) {
+    std::array<char, 40> line{};
+    std::snprintf(line.data(), line.size(), "{\"offset\":\"0x%zx\"}\n", place->offset);
+    write_answer(line.data());
+  }
+  ::raise(signal);
+}
+
+/// A crash says where it is in the plugin, and ends the process by its signal.
+void watch_for_crash_in(std::string_view staged) {
+  tried = staged;
+
+  struct sigaction action {};
+
+  action.sa_sigaction = &tell_offset;
+  action.sa_flags = static_cast<int>(SA_SIGINFO | SA_ONSTACK | SA_RESETHAND);
+  sigemptyset(&action.sa_mask);
+  for (const int fatal : kFatalSignals)
+    ::sigaction(fatal, &action, nullptr);
 }
 
 OrRefusal<void> judge(const json::object& request) {
@@ -66,11 +100,7 @@ OrRefusal<void> judge(const json::object& request) {
 } // namespace
 
 void run_probe() {
-  // A crash is to end the process by its signal, at once and without a core file; nor does it
-  // outlive the host.
-  for (const int fatal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP}) {
-    std::signal(fatal, SIG_DFL);
-  }
+  // It leaves no core file, nor does it outlive the host.
   const rlimit none{0, 0};
   ::setrlimit(RLIMIT_CORE, &none);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -78,6 +108,8 @@ void run_probe() {
 
   // A path is bytes; it comes back as what it was.
   const auto request = json::parse(read_all(STDIN_FILENO), {}, {.allow_invalid_utf8 = true});
+  const SignalStack for_crashes;
+  watch_for_crash_in(request.at("staged").as_string());
   const auto judged = judge(request.as_object());
   if (judged) {
     say({{"verdict", "taken"}});

@@ -12,8 +12,8 @@ inline constexpr std::string_view kProbeCommand = "probe-plugin";
 inline constexpr int kProbeAnswer = 3;
 
 /// The trial process: reads a request as JSON from descriptor 0, writes to kProbeAnswer a line for
-/// each step it begins and, last, its verdict. For main(), before anything else. Does not return to
-/// its caller's destructors: the plugin's are none of our business.
+/// each step it begins and, last, its verdict or the offset of a crash. For main(), before anything
+/// else. Does not return to its caller's destructors: the plugin's are none of our business.
 [[noreturn]] void run_probe();
 
 } // namespace switchyard::host

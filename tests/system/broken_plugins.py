@@ -3,7 +3,9 @@
 
 import os
 import pathlib
+import re
 import shutil
+import subprocess
 import tempfile
 import unittest
 
@@ -85,6 +87,11 @@ def damage():
     return said
 
 
+def without_offsets(text):
+    """As sentences.txt has them."""
+    return re.sub(r"(?<= at offset 0x)[0-9a-f]+", "…", text)
+
+
 def entries(names):
     return {name: {"library": directory / f"{name}.so"} for name in names}
 
@@ -115,9 +122,10 @@ class BrokenPlugins(unittest.TestCase):
                 for name, sentence in placed(told, server.file).items():
                     with self.subTest(plugin=name):
                         self.assertEqual(states[name]["state"], "failed")
-                        self.assertEqual(states[name]["why"], sentence)
-                        self.assertIn(sentence, command("plugin", "why", name, "--socket", server.socket))
-                        self.assertEqual(server.log.count(f" {sentence}\n"), 1)
+                        why = states[name]["why"]
+                        self.assertEqual(without_offsets(why), sentence)
+                        self.assertIn(why, command("plugin", "why", name, "--socket", server.socket))
+                        self.assertEqual(server.log.count(f" {why}\n"), 1)
                         wire.ping(connection, sequence=2)
 
     def test_check_says_what_can_be_told_without_running_them(self):
@@ -128,10 +136,20 @@ class BrokenPlugins(unittest.TestCase):
         del told["hang_in_init"]
         file = directory / "check.toml"
         file.write_text(configuration(directory, limits=LIMITS, plugins=entries(told)))
-        said = command("check", "--config", file, expected=1)
+        said = without_offsets(command("check", "--config", file, expected=1))
         for name, sentence in placed(told, file).items():
             with self.subTest(plugin=name):
                 self.assertEqual(said.count(sentence), 1, said)
+
+    def test_the_offset_of_a_crash_leads_to_its_function(self):
+        file = directory / "offset.toml"
+        for name, functions in {"crash_in_constructor": "crash|construct", "abort_in_check": "check_config"}.items():
+            with self.subTest(plugin=name):
+                plugin = place(name)
+                file.write_text(configuration(directory, plugins=entries([name])))
+                offset = int(re.search(r"at offset (0x\w+)", command("check", "--config", file, expected=1))[1], 16)
+                offset -= name.startswith("abort")  # a return address, behind a call that does not return
+                self.assertRegex(subprocess.check_output(["addr2line", "-fe", plugin, hex(offset)], text=True), rf"^({functions})\b")
 
     def test_one_of_them_keeps_serve_from_starting(self):
         place("fail_in_start")

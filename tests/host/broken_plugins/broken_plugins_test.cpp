@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <tests/directories.hpp>
 
+#include <algorithm>
 #include <elf.h>
 #include <fstream>
 #include <functional>
@@ -34,6 +35,15 @@ std::string with_paths(const Yard& yard, std::string text) {
   return text;
 }
 
+/// What sentences.txt has in the place of an offset, which is the compiler's choice.
+std::string without_offset(std::string text) {
+  constexpr std::string_view kBefore = " at offset 0x";
+  const auto found = text.find(kBefore);
+  if (found == std::string::npos) return text;
+  const auto at = found + kBefore.size();
+  return text.replace(at, text.find(' ', at) - at, "…");
+}
+
 /// What `break_it` has enabled gives exactly `sentences`, and "one" beside it serves.
 void expect_refused(
     const std::function<void(Yard&)>& break_it,
@@ -48,7 +58,9 @@ void expect_refused(
     sentence = with_paths(yard, sentence);
 
   PluginSet set{yard.config, yard.services, {}};
-  EXPECT_EQ(texts(set.start()), sentences);
+  auto said = texts(set.start());
+  std::ranges::transform(said, said.begin(), without_offset);
+  EXPECT_EQ(said, sentences);
   ASSERT_NE(set.find("one"), nullptr);
   auto& one = set.find("one")->serving();
   EXPECT_EQ(one.state(), PluginState::Serving) << one.why();
@@ -57,7 +69,7 @@ void expect_refused(
     const auto& instance = plugin->serving();
     if (instance.state() == PluginState::Serving) continue;
     EXPECT_EQ(instance.state(), PluginState::Failed);
-    EXPECT_THAT(sentences, testing::Contains(instance.why()));
+    EXPECT_THAT(sentences, testing::Contains(without_offset(instance.why())));
   }
 }
 
@@ -511,10 +523,12 @@ TEST(BrokenPlugin, IsFoundByTheCheck) {
   EXPECT_THAT(
       check_plugins(yard.config),
       ElementsAre(
-          with_paths(
-              yard,
-              "plugin crash_in_check: {dir}/crash_in_check.so crashed its trial process in "
-              "check_config() (signal 11, Segmentation fault)"),
+          testing::ResultOf(
+              without_offset,
+              with_paths(
+                  yard,
+                  "plugin crash_in_check: {dir}/crash_in_check.so crashed its trial process in "
+                  "check_config() at offset 0x… (signal 11, Segmentation fault)")),
           testing::StartsWith("plugin tag_64_too: tag 64 of protocol"),
           testing::StartsWith("plugin alarm: requires test.clock/1, which no plugin")));
   EXPECT_FALSE(std::filesystem::exists(yard.data_dir()));
