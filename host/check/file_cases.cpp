@@ -21,12 +21,17 @@ constexpr auto kProbeLimit = 5s; ///< limits.probe_timeout, as it is by default
 constexpr std::size_t kLongString = 1 << 20;
 constexpr int kDeep = 30; ///< tables in tables
 
+constexpr std::string_view kUseTimers = "its signal ends the server: use a timer of the loops";
+
 /// What ABI.md forbids and an import shows; what to do instead.
-constexpr std::array<std::array<std::string_view, 2>, 18> kForbidden{{
+constexpr std::array<std::array<std::string_view, 2>, 21> kForbidden{{
     {"signal", "signals are the host's"},
     {"sigaction", "signals are the host's"},
     {"pthread_sigmask", "signals are the host's"},
     {"sigprocmask", "signals are the host's"},
+    {"alarm", kUseTimers},
+    {"ualarm", kUseTimers},
+    {"setitimer", kUseTimers},
     {"fork", "a child would have a copy of everything the host has open"},
     {"vfork", "a child would have a copy of everything the host has open"},
     {"exit", "the process is everybody's"},

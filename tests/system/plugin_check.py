@@ -173,6 +173,11 @@ class BadPlugins(unittest.TestCase):
         _, report = check(server.PLUGINS / "netrpc.so", "--quick", "--isolated")
         self.assertRegex(str(findings(report)), "in a process of its own: leave out --isolated")
 
+    def test_an_import_of_what_is_forbidden_is_noted(self):
+        _, report = check(FAULTY / "faulty_imports_alarm.so", "--quick")
+        note = "it imports alarm, which a plugin must not use: its signal ends the server: use a timer of the loops"
+        self.assertIn(note, report["cases"][0]["notes"])
+
     def test_a_file_that_is_none(self):
         code, report = check("/no/such/plugin.so")
         self.assertEqual(code, 1)

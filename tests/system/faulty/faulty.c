@@ -67,6 +67,8 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
 #elif defined(LEAVES_A_THREAD)
   pthread_t thread;
   if (pthread_create(&thread, NULL, run_on, NULL) != 0) return SY_INTERNAL;
+#elif defined(IMPORTS_ALARM)
+  alarm(0);
 #elif defined(ADOPTS_AND_FAILS)
   sem_init(&adopted, 0, 0);
   if ((*made)->loops->post(host, 0, adopt_one, *made) == SY_OK) sem_wait(&adopted);
