@@ -73,6 +73,12 @@ std::string host_metrics(
        family("plugins_unwell", "Plugins that are not well, or lost in a swap.", Gauge, {unwell}),
        family("generations_retained", "Generations whose code stays in memory.", Gauge, {retained}),
        family(
+           "leaked_total",
+           "What generations in this process had not ended when they were stopped.",
+           Counter,
+           {counted(trouble.leaked_connections, "kind", "connection"),
+            counted(trouble.leaked_timers, "kind", "timer")}),
+       family(
            "certificate_expiry_timestamp_seconds",
            "When tls.certificate ends, or before it an authority that vouches for it.",
            Gauge,

@@ -14,6 +14,8 @@ struct Trouble {
   std::size_t stuck_loops;
   std::size_t unwell_plugins;
   std::size_t retained_generations;
+  std::uint64_t leaked_connections;
+  std::uint64_t leaked_timers;
   std::uint64_t lost_log_lines;
   std::optional<std::time_t> certificate_end; ///< as TlsContexts::end()
 };

@@ -478,6 +478,8 @@ std::string Server::metrics() const {
       watch_.stuck().size(),
       count_unwell(*plugins_),
       retained,
+      services_.leaked_connections,
+      services_.leaked_timers,
       log_.lost(),
       in_use_.tls->end(std::time(nullptr))};
   return host_metrics(config_, loops_, in_use_.listening, trouble) + services_.metrics.text();

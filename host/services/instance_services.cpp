@@ -105,6 +105,7 @@ std::string InstanceServices::close_forgotten() {
   lock.unlock();
   const auto open = connections.load();
   if (open == 0) return {};
+  shared.leaked_connections += open;
   if (loops.close_connections != nullptr) loops.close_connections(*this);
   return "left " + std::to_string(open) +
          (open == 1 ? " connection open, which was closed"
@@ -139,7 +140,11 @@ bool InstanceServices::dials_ended(std::chrono::steady_clock::time_point deadlin
 std::string InstanceServices::stopped(std::chrono::steady_clock::time_point deadline) {
   std::string forgotten;
   // One may be in its last call. And while it can, a periodic one starts again, and so is counted.
-  if (timers != 0 && loops_left(deadline)) count(forgotten, timers, "timer");
+  if (timers != 0 && loops_left(deadline)) {
+    const auto running = timers.load();
+    count(forgotten, running, "timer");
+    shared.leaked_timers += running;
+  }
   phase = ServicePhase::Stopped;
   return forgotten.empty() ? forgotten : "left " + forgotten + " running after stop()";
 }

@@ -11,7 +11,9 @@
 #include <host/services/plugin_log.hpp>
 #include <host/services/quiescence.hpp>
 
+#include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <utility>
 
 namespace switchyard::host {
@@ -33,7 +35,9 @@ struct Services {
   Interfaces interfaces;
   Callbacks callbacks;
   Journal journal;
-  Quiescence ends; ///< of what InstanceServices counts
+  Quiescence ends;                                  ///< of what InstanceServices counts
+  std::atomic<std::uint64_t> leaked_connections{0}; ///< open after a stop(), and closed by the host
+  std::atomic<std::uint64_t> leaked_timers{0};      ///< running after a stop()
 };
 
 struct InstanceServices;

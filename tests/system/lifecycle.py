@@ -422,6 +422,8 @@ class Counts(unittest.TestCase):
             'switchyard_host_listener_accepted_total{listener="server"}': connections["accepted"],
             "switchyard_host_loops_stuck": 0,
             "switchyard_host_generations_retained": 0,
+            'switchyard_host_leaked_total{kind="connection"}': 0,
+            'switchyard_host_leaked_total{kind="timer"}': 0,
             "switchyard_host_plugins_unwell": 0,
             "switchyard_host_log_lines_lost_total": 0,
             "switchyard_host_certificate_expiry_timestamp_seconds": unittest.mock.ANY,

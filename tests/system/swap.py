@@ -472,6 +472,8 @@ class EverySecondVersionBad(Swap):
                         self.good_again()
                         self.assertEqual(wire.read_to_end(held), b"")
                     self.assertRegex(self.why(), sentence.format(bad))
+            leaked = server.metrics()['switchyard_host_leaked_total{kind="connection"}']
+            self.assertTrue(settles(lambda: sum(map(int, re.findall(r"left (\d+) connections? open", server.log))) == leaked > 0), leaked)
             for name in "block_in_drain", "good":  # last, for its code stays
                 self.swap(server, "swapped", version(f"swapped_{name}"))
             self.assertTrue(settles(lambda: "drain() did not return" in self.why()))

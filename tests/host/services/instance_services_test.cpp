@@ -85,6 +85,15 @@ TEST(InstanceServices, NameWhatIsLeft) {
   EXPECT_EQ(instance.leftovers(Now::now()), "");
 }
 
+TEST(InstanceServices, CountTimersThatOutlastTheStop) {
+  LoggedServices process;
+  InstanceServices instance{process.services, {}, "echo", {}};
+  instance.timers = 2;
+  EXPECT_EQ(instance.stopped(Now::now()), "left 2 timers running after stop()");
+  EXPECT_EQ(process.services.leaked_timers, 2U);
+  instance.timers = 0;
+}
+
 TEST(InstanceServices, WaitForAPostThatIsOnItsWayBack) {
   LoggedServices process;
   InstanceServices instance{process.services, {}, "echo", {}};
