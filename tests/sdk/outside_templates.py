@@ -1,9 +1,10 @@
-"""Each template, as a stranger uses it: begun with `switchyard-plugin new` of an installed SDK, built outside of the tree, tested by
+"""Each template, by the commands of sdk/GUIDE.md: begun with `switchyard-plugin new` of an installed SDK, built outside of the tree, tested by
 itself, served by the real server, and replaced while a connection is open."""
 
 import contextlib
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -19,11 +20,18 @@ import server
 import wire
 from process import settles
 
-CMAKE = {"plugin": "build/hello.so", "build": [
-    ["cmake", "-G", "Ninja", "-S", ".", "-B", "build", "-DCMAKE_COMPILE_WARNING_AS_ERROR=ON"], ["cmake", "--build", "build"],
-], "test": ["ctest", "--test-dir", "build", "--output-on-failure", "--no-tests=error"]}  # fmt: skip
-CARGO = {"plugin": "target/release/libhello.so", "build": [["cargo", "build", "--release", "--offline"]],
-         "test": ["cargo", "test", "--offline"]}  # fmt: skip
+GUIDE = (server.ROOT / "sdk/GUIDE.md").read_text()
+BEGIN = re.search(r"(?s)## 2\. .*?```\n(.*?)```", GUIDE)[1]
+CMAKE = {
+    "commands": re.search(r"(?s)## 3\. .*?```\n(.*?)```", GUIDE)[1],
+    "tested": "100% tests passed",
+    "plugin": re.search(r"\$ switchyard-plugin check (\S+)", GUIDE)[1],
+}
+CARGO = {
+    "commands": re.search(r"In Rust: `(.*?)`", GUIDE)[1],
+    "tested": "a_host_takes_it ... ok",
+    "plugin": re.search(r"in Rust on `(.*?)`", GUIDE)[1],
+}
 WAYS = {"c": CMAKE, "cpp": CMAKE, "rust": CARGO}
 
 
@@ -34,7 +42,7 @@ def setUpModule():
     prefix = outside_build.install(os.environ["SWITCHYARD_BUILD"], directory)
     # What Debian installs, whatever else there is.
     environment = {"PATH": f"{prefix}/bin:/usr/bin:/bin", "HOME": scratch.name, "CMAKE_PREFIX_PATH": str(prefix),
-                   "RUSTFLAGS": "-D warnings"}  # fmt: skip
+                   "CFLAGS": "-Werror", "CXXFLAGS": "-Werror", "RUSTFLAGS": "-D warnings"}  # fmt: skip
 
 
 def tearDownModule():
@@ -61,16 +69,17 @@ def ask(connection, name):
 
 class Templates(unittest.TestCase):
     def begun(self, language):
-        folder = pathlib.Path(scratch.name) / self.id()
-        run(scratch.name, "switchyard-plugin", "new", "com.example.hello", "--lang", language, "--dir", str(folder))
-        return folder
+        """The folder in which the guide has left its reader."""
+        home = pathlib.Path(scratch.name) / self.id()
+        home.mkdir()
+        said = run(home, "sh", "-ec", BEGIN.replace("--lang cpp", f"--lang {language}") + "pwd")
+        return pathlib.Path(said.splitlines()[-1])
 
     def through_its_life(self, language):
         began = time.monotonic()
         folder, way = self.begun(language), WAYS[language]
-        for step in way["build"]:
-            run(folder, *step)
-        tested = run(folder, *way["test"])
+        tested = run(folder, "sh", "-ec", way["commands"].replace(" && ", "\n"))  # -e lets the left of && fail
+        self.assertIn(way["tested"], tested)
         print(f"{language}: from nothing to a tested plugin in {time.monotonic() - began:.0f} s\n{tested}")
         plugin = folder / way["plugin"]  # `cargo test` has checked another build
         for isolation in ("none", "process"):
@@ -126,7 +135,7 @@ class Templates(unittest.TestCase):
         folder = self.begun("rust")
         source, answer = folder / "src/greeting.rs", '[b"hello, ", line]'
         source.write_text(source.read_text().replace(answer, statements + answer))
-        run(folder, *CARGO["build"][0])
+        run(folder, "cargo", "build", "--release", "--offline")
         return folder / CARGO["plugin"]
 
     def test_a_panic_ends_its_connection_alone(self):
