@@ -107,7 +107,7 @@ void Instance::take_over(const State& state) {
   server_.lock_delays().load(state.data, LockDelays::Clock::now());
   msgpack::Reader reader{state.data};
   reader.skip();
-  if (reader.boolean()) server_.leadership().inherit_ever();
+  if (reader.boolean()) server_.leadership().inherit();
   const auto& directory = server_.config().data_dir;
   const auto device = reader.unsigned_integer();
   const auto inode = reader.unsigned_integer();

@@ -383,6 +383,18 @@ class Catalog(Clustered):
                 self.assertEqual(seen(), alive)
             swap.result()
 
+    def test_the_leader_is_known_through_a_swap(self):
+        (member,) = self.cluster(1)
+        until(member.serves, "a leader")
+        one, other, said = self.speaker(member), self.speaker(member), set()
+        callers = [
+            Callers(lambda: said.add(one.call("Status.Leader", pack({}))[1].decode()), threads=1),
+            Callers(lambda: said.add(other.call("KVS.Get", pack({"Key": "any", "AllowStale": True}))[1]["KnownLeader"]), threads=1),
+        ]
+        for _ in range(SWAPS):
+            command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        self.assertEqual(([caller.end() for caller in callers], said), ([[], []], {member.at, True}))
+
     def test_a_follower_that_stops_holds_no_call_for_its_leader(self):
         members = self.cluster(3, catalog={"rpc_hold_timeout": "60s"})
         leader = self.leader_of(members)

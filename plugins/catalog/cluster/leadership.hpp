@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <mutex>
 #include <string>
+#include <utility>
 
 namespace switchyard::catalog {
 
@@ -97,9 +98,15 @@ public:
     return ever_;
   }
 
-  /// The version before this one said ever().
-  void inherit_ever() {
+  /// The version before this one said ever(). Before the state machine is registered: raft tells
+  /// that one some time after the first calls have come, and so it is asked.
+  void inherit() {
+    Leader now;
+    static_cast<void>(raft_.state([&](const sy_raft_state& state) {
+      now = {state.role == SY_RAFT_LEADER, std::string{view(state.leader_address)}, state.term};
+    }));
     const std::lock_guard lock{mutex_};
+    leader_ = std::move(now);
     ever_ = true;
   }
 
