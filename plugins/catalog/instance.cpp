@@ -86,8 +86,8 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
 }
 
 /// Hands over what the log does not say, as objects of msgpack: which keys nobody may lock yet,
-/// whether there has been a leader, device and inode of the directory, the datacenter. Early
-/// versions write and read fewer.
+/// whether there has been a leader, device and inode of the directory, the datacenter, the ids of
+/// servers that are Consuls. Early versions write and read fewer.
 void Instance::quiesce(const StateSink& sink) {
   prove_room(server_.config().data_dir);
   archives_.close();
@@ -100,6 +100,10 @@ void Instance::quiesce(const StateSink& sink) {
   writer.unsigned_integer(device);
   writer.unsigned_integer(inode);
   writer.string(server_.config().datacenter);
+  const auto consuls = server_.peers().consuls();
+  writer.array(static_cast<std::uint32_t>(consuls.size()));
+  for (const auto& id : consuls)
+    writer.string(id);
   sink.write(state);
 }
 
@@ -124,6 +128,11 @@ void Instance::take_over(const State& state) {
         SY_INVALID,
         "datacenter would become " + datacenter + ", and every call for " + before +
             " fail: to rename it, stop the server first, and change it for raft and peering too"};
+  }
+  for (auto left = reader.array(); left != 0; --left) {
+    const auto id = reader.string();
+    if (reader.progress() != msgpack::Progress::Good) break;
+    server_.peers().inherit_consul(id);
   }
   activate();
 }

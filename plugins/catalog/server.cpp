@@ -567,7 +567,7 @@ std::optional<bool> Server::has_consul_servers() const {
   if (!machine) return std::nullopt;
   const auto state = machine->snapshot();
   // No Consul 1.8 has outlived a peering: who answers as one then is an earlier version of ours.
-  if (leadership_.leader().here && peers_.any_is_consul() && !peerings::any(*state)) return true;
+  if (leadership_.leader().here && !peers_.consuls().empty() && !peerings::any(*state)) return true;
   std::vector<std::string> ids;
   const auto status = raft_.state([&](const sy_raft_state& raft) {
     for (const auto& server : std::span{raft.servers, raft.server_count})

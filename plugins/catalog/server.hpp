@@ -99,7 +99,7 @@ public:
   /// Of the node that a server of the cluster is: as the catalog has it by its id, else that id.
   [[nodiscard]] std::string name_of(const std::string& id) const;
 
-  [[nodiscard]] const Peers& peers() const noexcept { return peers_; }
+  [[nodiscard]] Peers& peers() noexcept { return peers_; }
 
   [[nodiscard]] const RemoteCalls& remote() const noexcept { return remote_; }
 

@@ -219,12 +219,12 @@ class Mixed(unittest.TestCase):
             answer, _ = catalog_archive.ask(at, catalog_archive.with_records(archive, record), Op=catalog_archive.RESTORE)
             self.assertIn(b"is a Consul that does not know the peerings or exports", answer["Error"])
 
-    def passes_no_peer_on_while_it_is_swapped(self):
-        """Their leader would take the node for one of its own."""
+    def takes_no_peer_while_swapped(self, *plugins):
+        """They would take the node for one of its own."""
         errors, request = set(), pack({"Datacenter": "dc1", "Node": "far", "PeerName": "there"})
         until(lambda: "does not know peers" in self.ours.speaker.call("Catalog.Deregister", request)[0], "it knows them")
         caller = Callers(lambda: errors.add(self.ours.speaker.call("Catalog.Deregister", request)[0]), threads=1, pause=0.001)
-        for plugin in "catalog", "raft":
+        for plugin in plugins:
             self.ask_ours("plugin", "swap", plugin)
         self.assertEqual(caller.end(), [])
         self.assertNotIn("", errors)
@@ -235,6 +235,7 @@ class Mixed(unittest.TestCase):
         for member in self.theirs:
             self.ours.call("Catalog.Deregister", {"Datacenter": "dc1", "Node": member.name})
         self.refuses_what_they_do_not_know()
+        self.takes_no_peer_while_swapped("catalog")
 
     def another_joins(self):
         """A real server, which gets the state as a snapshot of ours: the log begins behind it, once the state is on disk."""
@@ -252,7 +253,7 @@ class Mixed(unittest.TestCase):
     def test_ours_follows_leads_and_hands_back(self):
         self.write(self.theirs[0])
         self.use_connect(self.theirs[0])
-        self.passes_no_peer_on_while_it_is_swapped()
+        self.takes_no_peer_while_swapped("catalog", "raft")
         self.alike()
 
         self.ours_is_elected()

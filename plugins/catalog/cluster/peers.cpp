@@ -139,9 +139,14 @@ bool Peers::has_looked() const {
   return std::ranges::none_of(seen_, awaited) || Workers::Clock::now() >= started_ + kPeriod;
 }
 
-bool Peers::any_is_consul() const {
+std::set<std::string> Peers::consuls() const {
   const std::lock_guard lock{mutex_};
-  return !consuls_.empty();
+  return consuls_;
+}
+
+void Peers::inherit_consul(std::string_view id) {
+  const std::lock_guard lock{mutex_};
+  consuls_.emplace(id);
 }
 
 consul::OperatorHealthReply Peers::health() const {

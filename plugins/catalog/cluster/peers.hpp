@@ -63,8 +63,11 @@ public:
   /// period for it.
   [[nodiscard]] bool has_looked() const;
 
-  /// Whether one has last answered as no server of ours does.
-  [[nodiscard]] bool any_is_consul() const;
+  /// The ids of those that have last answered as no server of ours does.
+  [[nodiscard]] std::set<std::string> consuls() const;
+
+  /// The version before this one had `id` among its consuls().
+  void inherit_consul(std::string_view id);
 
 private:
   struct Leader {
