@@ -88,7 +88,7 @@ stream_resources(Server& server, Sessions& sessions, Upkeep& upkeep, GrpcCall& c
   if (!server.leads()) co_return refused();
   const auto first = co_await first_message(server, call);
   if (!server.leads()) co_return refused();
-  if (server.leaves()) co_return GrpcStatus{SY_GRPC_UNAVAILABLE, Session::kLeaves, {}};
+  if (server.leaves()) co_return status_of(peerstream::leaving());
   if (!first) co_return GrpcStatus{SY_GRPC_CANCELLED, "nothing was said", {}};
   if (const auto wrong = peerstream::check_open(*first); wrong.code() != peerstream::kOk)
     co_return status_of(wrong);
@@ -125,7 +125,9 @@ stream_resources(Server& server, Sessions& sessions, Upkeep& upkeep, GrpcCall& c
   const auto end = co_await session->talk(call);
   co_await upkeep.ended(peering->id(), *session, end);
   upkeep.look_soon();
-  co_return status_of(end.status);
+  // A client that hears of a cancelled call has not cancelled it: grpc drains.
+  const bool drained = call.cancelled() && end.status.code() == peerstream::kUnknown;
+  co_return status_of(drained ? peerstream::leaving() : end.status);
 }
 
 } // namespace

@@ -35,7 +35,8 @@ void Session::resign(const std::string& leader) {
 }
 
 void Session::leave() {
-  exchange_.fail(peerstream::kUnavailable, kLeaves);
+  const auto status = peerstream::leaving();
+  exchange_.fail(status.code(), status.message());
   give_up_after(kLinger / 2); // the host waits no longer than kLinger
   spoken_.give();
 }

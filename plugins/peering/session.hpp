@@ -82,9 +82,6 @@ public:
   /// heartbeats.
   static constexpr std::chrono::seconds kPatience{20};
 
-  /// What the other side is told by a version of the plugin that goes.
-  static constexpr const char* kLeaves = "the server leaves: dial again";
-
   /// Why one that was given up has failed.
   static constexpr const char* kGivenUp = "the other side takes nothing";
 

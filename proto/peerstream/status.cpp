@@ -23,4 +23,8 @@ Status not_leading(std::string message, const std::string& leader) {
   return status;
 }
 
+Status leaving() {
+  return make_status(kFailedPrecondition, "the server leaves: dial again");
+}
+
 } // namespace switchyard::peerstream

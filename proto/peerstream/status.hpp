@@ -28,4 +28,8 @@ inline constexpr std::int32_t kUnavailable = 14;
 /// as it is known.
 [[nodiscard]] Status not_leading(std::string message, const std::string& leader);
 
+/// What ends a stream that can go on in another one at once, as after a swap. It has the code of
+/// not_leading(), the only one after which Consul dials again without a pause of seconds.
+[[nodiscard]] Status leaving();
+
 } // namespace switchyard::peerstream

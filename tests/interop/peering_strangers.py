@@ -186,6 +186,16 @@ class Accepted(Peered):
         self.open(Remote={"Datacenter": "dc8"}).hears("request")
         self.assertEqual(self.here.ask("PeeringRead", Name="there").Peering.Remote.Datacenter, "dc9")
 
+    def test_a_swap_asks_a_peer_back_at_once(self):
+        """After any other code Consul waits, and twice as long with each swap."""
+        for plugin in "peering", "grpc", "catalog", "raft":
+            with self.subTest(plugin):
+                until(lambda: self.here.state("there") != ACTIVE, "it leads, and has no stream")
+                stranger = self.open().say(heartbeat={})
+                stranger.hears("request")
+                command("plugin", "swap", plugin, "--socket", self.here.members[0].server.socket)
+                self.assertEqual(stranger.hears("code"), FOLLOWS)
+
     def test_a_conversation(self):
         self.here.export("there", "web")
         self.here.register()
