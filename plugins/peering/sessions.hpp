@@ -93,7 +93,8 @@ public:
     const bool heard = session && session->status().has_lastreceive();
     const bool given_up = session && session->given_up();
     const auto& status = heard ? session->status() : last;
-    if (heard && !given_up) {
+    const bool connected = heard || (session && !dials(peering)); // it has shown its secret
+    if (connected && !given_up) {
       peering.set_state(messages::ACTIVE);
     } else if (failed || given_up) {
       peering.set_state(messages::FAILING);

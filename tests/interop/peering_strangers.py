@@ -186,6 +186,10 @@ class Accepted(Peered):
         self.open(Remote={"Datacenter": "dc8"}).hears("request")
         self.assertEqual(self.here.ask("PeeringRead", Name="there").Peering.Remote.Datacenter, "dc9")
 
+    def test_a_peer_that_has_shown_its_secret_is_active(self):
+        self.open().hears("request")
+        self.assertEqual(self.here.state("there"), ACTIVE)
+
     def test_a_swap_asks_a_peer_back_at_once(self):
         """After any other code Consul waits, and twice as long with each swap."""
         for plugin in "peering", "grpc", "catalog", "raft":
