@@ -51,6 +51,8 @@ def tagged(address, tag):
         finally:
             listener.shutdown(socket.SHUT_RDWR)
             for end in sockets:
+                with contextlib.suppress(OSError):  # or a thread that reads keeps it open
+                    end.shutdown(socket.SHUT_RDWR)
                 end.close()
 
 
