@@ -114,7 +114,7 @@ constexpr Order kOrders[] = {
 
 /// What an operator is told of a call that has failed.
 std::string sentence(const Server& server, const GrpcStatus& status) {
-  if (server.leads()) return status.message;
+  if (server.ready()) return status.message;
   if (server.elected())
     return "this server leads, but its catalog has not caught up yet: try again (" +
            status.message + ')';

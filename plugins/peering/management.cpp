@@ -38,6 +38,13 @@ GrpcStatus failed(const Outcome& outcome) {
   return {SY_GRPC_UNKNOWN, outcome.error, {}}; // as Go has it for an error without a code
 }
 
+/// The first write of a method. Throws Failure when that is to be begun again.
+Task<Outcome> write_record(Server& server, const messages::PeeringWriteRequest& write) {
+  auto outcome = co_await server.propose(CommandType::PeeringWrite, write);
+  if (outcome.not_now()) throw Failure{outcome.status, outcome.error};
+  co_return outcome;
+}
+
 /// Letters in lower case, digits and dashes, which neither begin nor end it.
 bool is_peer_name(std::string_view name) {
   const auto good = [](char c) {
@@ -81,7 +88,10 @@ std::vector<std::byte> request_for(const char* op, const consul::ExportedService
 
 /// An entry that says nothing would still keep backups from Consul 1.8.
 Task<> drop_empty_exports(Server& server) {
-  const auto entry = consul::decode<consul::ExportedServices>(server.records().exported_services());
+  if (!co_await server.becomes_ready(Workers::Clock::now() + Server::kLeadBack)) co_return;
+  std::vector<std::byte> stored;
+  server.look([&] { stored = server.records().exported_services(); }); // it has been written
+  const auto entry = consul::decode<consul::ExportedServices>(stored);
   if (!entry || (entry->services && !entry->services->empty()) ||
       (entry->meta && !entry->meta->empty()))
     co_return;
@@ -176,7 +186,7 @@ Management::generate_token(messages::GenerateTokenRequest request) const {
   token.secret = make_uuid();
   write.mutable_secretsrequest()->set_peerid(peering.id());
   write.mutable_secretsrequest()->mutable_generate_token()->set_establishment_secret(token.secret);
-  const auto outcome = co_await server_.propose(CommandType::PeeringWrite, write);
+  const auto outcome = co_await write_record(server_, write);
   if (!outcome) co_return failed(outcome);
 
   if (server_.config().tls) {
@@ -217,7 +227,7 @@ Management::establish(messages::EstablishRequest request) const {
   peering.set_state(messages::UNDEFINED); // as it is, until there is a secret
   // One that there is goes on as it was if the token is good for nothing.
   if (is_new) {
-    if (const auto outcome = co_await server_.propose(CommandType::PeeringWrite, write); !outcome)
+    if (const auto outcome = co_await write_record(server_, write); !outcome)
       co_return failed(outcome);
   }
 
@@ -309,7 +319,7 @@ Task<GrpcResult<messages::PeeringWriteResponse>>
 Management::write(messages::PeeringWriteRequest request) const {
   const auto& name = request.peering().name(); // that there is none the catalog says
   if (!name.empty() && !is_peer_name(fold(name))) co_return no_name(name);
-  const auto outcome = co_await server_.propose(CommandType::PeeringWrite, request);
+  const auto outcome = co_await write_record(server_, request);
   if (!outcome) co_return failed(outcome);
   co_return messages::PeeringWriteResponse{};
 }
@@ -324,7 +334,7 @@ Management::remove(messages::PeeringDeleteRequest request) const {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   peering.mutable_deletedat()->set_seconds(
       std::chrono::duration_cast<std::chrono::seconds>(now).count());
-  const auto outcome = co_await server_.propose(CommandType::PeeringWrite, write);
+  const auto outcome = co_await write_record(server_, write);
   if (!outcome) co_return failed(outcome);
   co_return messages::PeeringDeleteResponse{};
 }

@@ -7,6 +7,7 @@
 #include <plugins/peering/sessions.hpp>
 #include <proto/peerstream/token.hpp>
 
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -44,17 +45,30 @@ public:
   /// As Sessions::why(). On the thread of peerings, where run() ends.
   [[nodiscard]] std::string why(const std::string& id) const { return sessions_.why(id); }
 
-  /// Does one of the above, which `method` is, on the thread of peerings if this server leads. Any
-  /// thread.
+  /// Does one of the above, which `method` is, on the thread of peerings if this server leads. An
+  /// election, or a swap of what it stands on, is waited for; a method that meets one before it has
+  /// changed anything throws Failure, and is begun again. Any thread.
   template <class Request, class Reply>
   [[nodiscard]] Task<GrpcResult<Reply>>
   run(Task<GrpcResult<Reply>> (Management::*method)(Request) const, Request request) const {
     co_await server_.worker().turn();
-    if (!server_.leads()) co_return server_.refuse(kNotLeading);
-    co_return co_await (this->*method)(std::move(request));
+    const auto until = Workers::Clock::now() + Server::kLeadBack;
+    while (co_await server_.becomes_ready(until)) {
+      try {
+        co_return co_await (this->*method)(request);
+      } catch (const Failure& failure) {
+        if (!Outcome{failure.status(), failure.what()}.not_now()) throw;
+        if (server_.leaves() || Workers::Clock::now() >= until)
+          co_return server_.refuse(failure.what());
+      }
+      co_await server_.pause(kAgain);
+    }
+    co_return server_.refuse(kNotLeading);
   }
 
 private:
+  static constexpr std::chrono::milliseconds kAgain{20};
+
   void take(
       const peerstream::Token& token,
       const messages::EstablishRequest& request,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <switchyard/raft/consensus.h>
 #include <switchyard/status.hpp>
 
 #include <string>
@@ -24,6 +25,12 @@ struct Outcome {
   [[nodiscard]] bool may_pass() const noexcept {
     return status != SY_OK && status != SY_INVALID && status != SY_REFUSED &&
            status != SY_UNSUPPORTED;
+  }
+
+  /// Whether nothing has happened because a plugin is being swapped, or the lead passes.
+  [[nodiscard]] bool not_now() const noexcept {
+    return status == SY_AGAIN || status == SY_REVOKED || status == SY_RAFT_NOT_LEADER ||
+           status == SY_RAFT_TRANSFERRING;
   }
 };
 

@@ -24,7 +24,7 @@ constexpr std::size_t kUnprovenMax = 4096;
 Task<GrpcResult<ExchangeSecretResponse>>
 exchange_secret(Server& server, ExchangeSecretRequest request) {
   co_await server.worker().turn();
-  if (!server.leads()) co_return server.refuse("node is not the leader; ask another one");
+  if (!server.ready()) co_return server.refuse(Management::kNotLeading);
   const auto secrets = server.records().secrets(request.peerid());
   const auto known = secrets ? secrets->establishment().secretid() : std::string{};
   if (!peerstream::same_secret(request.establishmentsecret(), known))
@@ -36,6 +36,7 @@ exchange_secret(Server& server, ExchangeSecretRequest request) {
   write.mutable_exchange_secret()->set_establishment_secret(request.establishmentsecret());
   write.mutable_exchange_secret()->set_pending_stream_secret(response.streamsecret());
   const auto outcome = co_await server.propose(CommandType::PeeringSecretsWrite, write);
+  if (outcome.not_now()) co_return server.refuse(outcome.error);
   if (!outcome) co_return GrpcStatus{SY_GRPC_INTERNAL, outcome.error, {}};
   co_return response;
 }
@@ -87,7 +88,7 @@ stream_resources(Server& server, Sessions& sessions, Upkeep& upkeep, GrpcCall& c
   };
   if (!server.leads()) co_return refused();
   const auto first = co_await first_message(server, call);
-  if (!server.leads()) co_return refused();
+  if (!server.ready()) co_return refused();
   if (server.leaves()) co_return status_of(peerstream::leaving());
   if (!first) co_return GrpcStatus{SY_GRPC_CANCELLED, "nothing was said", {}};
   if (const auto wrong = peerstream::check_open(*first); wrong.code() != peerstream::kOk)

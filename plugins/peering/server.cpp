@@ -14,6 +14,7 @@ namespace {
 // within limits.control_timeout, or their code stays.
 constexpr std::chrono::seconds kApplyTimeout{8};
 constexpr std::size_t kTogether = 64; // commands on their way at once
+constexpr std::chrono::milliseconds kLookInterval{20};
 
 /// Waits for an answer that comes on any thread, perhaps from inside of `begin`, and goes on on the
 /// worker.
@@ -81,6 +82,15 @@ bool Server::elected() const {
   return elected;
 }
 
+Task<bool> Server::becomes_ready(Workers::Clock::time_point until) {
+  while (!ready()) {
+    const bool follows = !leader().empty() && !elected();
+    if (follows || leaves() || Workers::Clock::now() >= until) co_return false;
+    co_await pause(kLookInterval);
+  }
+  co_return true;
+}
+
 GrpcStatus Server::refuse(std::string_view text) const {
   return status_of(peerstream::not_leading(std::string{text}, leader()));
 }
@@ -133,7 +143,9 @@ Task<Outcome> Server::propose_all(
       ++flight->up;
       const auto type = static_cast<std::uint8_t>(command);
       const auto status = catalog_.propose(type, *next++, kApplyTimeout, done);
-      if (status != SY_OK) done({status, 0, {}, why_not(status)});
+      // One that a swap of raft keeps from beginning is not one of which nobody knows the end.
+      if (status != SY_OK)
+        done({status == SY_CANCELLED ? sy_status{SY_AGAIN} : status, 0, {}, why_not(status)});
     } else if (flight->up != 0) {
       co_await flight->landed;
     } else {

@@ -62,10 +62,20 @@ public:
   /// Whether raft says so, which is before that. Any thread.
   [[nodiscard]] bool elected() const;
 
+  /// Whether it leads, and its catalog is not being swapped. Any thread but a loop.
+  [[nodiscard]] bool ready() const { return leads() && records_.readable(); }
+
+  /// In a swap of raft or of the catalog a server that leads is not ready(), and is again by then.
+  static constexpr std::chrono::seconds kLeadBack{3};
+
+  /// True once it is ready(); false when another server leads, this plugin leaves, or at `until`.
+  [[nodiscard]] Task<bool> becomes_ready(Workers::Clock::time_point until);
+
   /// Any thread.
   void lead(bool leads) noexcept { leads_ = leads; }
 
-  /// Whether this plugin goes, or hands over: no more is begun that lasts.
+  /// Whether this plugin goes, hands over, or has not begun: nothing is begun that lasts. Any
+  /// thread.
   [[nodiscard]] bool leaves() const noexcept { return leaves_; }
 
   void leave(bool leaves) noexcept { leaves_ = leaves; }
@@ -141,7 +151,7 @@ private:
   Workers worker_;
   Background background_{host_};
   std::atomic<bool> leads_ = false;
-  bool leaves_ = true;
+  std::atomic<bool> leaves_ = true;
 };
 
 } // namespace switchyard::peering

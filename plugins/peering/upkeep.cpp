@@ -13,9 +13,6 @@ namespace {
 
 constexpr auto kNoTimeout = std::chrono::nanoseconds::max();
 constexpr std::chrono::seconds kAfterFailure{5}; // of a command
-
-// In a swap of raft a server that is alone loses the lead, and has it again by then.
-constexpr std::chrono::milliseconds kLeadBack{3000};
 constexpr std::chrono::seconds kStatusLimit{1};
 constexpr std::chrono::seconds kMoment{1};
 
@@ -198,9 +195,7 @@ Task<> Upkeep::ended(std::string id, const Session& session, peerstream::Exchang
     const auto outcome = co_await server_.propose(CommandType::PeeringTerminateById, request);
     if (outcome) co_return;
     server_.host().log(SY_LOG_WARN, "a peering does not end why=" + outcome.error);
-    const auto until = Workers::Clock::now() + kLeadBack;
-    while (!server_.leaves() && !server_.leads() && Workers::Clock::now() < until)
-      co_await server_.pause(kLeadBack / 50);
+    static_cast<void>(co_await server_.becomes_ready(Workers::Clock::now() + Server::kLeadBack));
     if (server_.leaves() || !server_.leads()) co_return;
     if (!known) known = written(id);
     co_await wait(std::make_shared<Signal>(), kAfterFailure);

@@ -17,6 +17,7 @@ from peering_clusters import ACTIVE, FAILING, FOLLOWS, PEERING, PENDING, SOON, S
 import backups
 import grpc
 import wire
+from callers import Callers
 from echo_client import fields, text_field
 from grpc_calls import tagged, text
 from server import SOAK, command
@@ -393,6 +394,16 @@ class Failures(Peered):
             over.set()
             writer.join()
         self.becomes({f"web{each}": ["passing"] for each in range(1, next(written))}, there, limit=STEP)
+
+    def test_no_call_fails_in_a_swap(self):
+        here, _ = self.sharing()
+        (member,) = here.members
+        reads = Callers(lambda: here.ask_one(member, "PeeringRead", Name="there"), threads=2)
+        writes = Callers(lambda: here.ask_one(member, "GenerateToken", PeerName="other"), threads=1)
+        for plugin in ("catalog", "raft", "peering") * 5:
+            command("plugin", "swap", plugin, "--socket", member.server.socket)
+        self.assertEqual(reads.end() + writes.end(), [])
+        self.assertGreater(min(reads.calls, writes.calls), 0)
 
     @unittest.skipUnless(SOAK, "make soak: takes 3 minutes")
     def test_the_network_pauses(self):
