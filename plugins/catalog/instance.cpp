@@ -41,7 +41,7 @@ Instance::Instance(Host host, std::string_view config)
       endpoints_{server_},
       archives_{server_},
       dataplane_{dataplane(server_)},
-      name_service_{name_service(server_)},
+      name_service_{name_service(server_, endpoints_)},
       server_discovery_{server_discovery(server_, streams_)},
       subscription_{subscription(server_, streams_)} {
   add_status(endpoints_);

@@ -15,6 +15,7 @@ import backups
 import dns_query
 import grpc
 import wire
+from callers import Callers
 from consul import free_ports
 from grpc_calls import tagged, text
 from grpc_messages import messages
@@ -152,6 +153,20 @@ class Services(unittest.TestCase):
         self.assertLess(sum(each.done() for each in flood), 500)
         for each in flood:
             each.cancel()
+
+    def test_no_name_fails_in_a_swap(self):
+        self.register()
+        names = Callers(lambda: self.assertEqual([record.data for record in self.ask("web.service.consul", dns_query.A).answers], ["10.0.0.1"]))
+        for plugin in ("catalog", "raft") * 5:
+            command("plugin", "swap", plugin, "--socket", self.server.socket)
+        self.assertEqual(names.end(), [])
+        self.assertGreater(names.calls, 0)
+
+    def test_what_a_swap_passes_on_is_checked_again(self):
+        self.register()
+        error, reply = self.speaker.call("Switchyard.Resolve", pack({"Message": dns_query.query(7, "n1.node.consul", dns_query.A)}))
+        self.assertEqual((error, [record.data for record in dns_query.reply(7, reply).answers]), ("", ["10.0.0.1"]))
+        self.assertIn("failure decoding dns request", self.speaker.call("Switchyard.Resolve", pack({"Message": b"\0"}))[0])
 
     def test_a_server_that_has_never_had_a_leader_denies_no_name(self):
         founders = [{"node": f"s{port}", "address": f"127.0.0.1:{port}"} for port in free_ports("127.0.0.1", 3)]

@@ -11,10 +11,9 @@ constexpr std::size_t kCallsMax = 4096;
 
 } // namespace
 
-/// A call that is answered as another one in this process is.
-struct HeldCalls::Passed {
-  CallPointer call;
-  Outstanding::Token token;
+struct HeldCalls::Invoked {
+  Outstanding::Token token; ///< goes last
+  Done done;
 };
 
 void HeldCalls::hold() {
@@ -54,24 +53,26 @@ void HeldCalls::take(CallPointer call, bool blocks) {
 }
 
 void HeldCalls::pass(const CallPointer& call, std::span<const std::byte> body) {
+  const auto done = [call](sy_status status, std::string_view error, auto reply) {
+    if (status != SY_OK) return call->abandon();
+    error.empty() ? call->reply(reply) : call->fail(error);
+  };
+  invoke(call->method(), body, done);
+}
+
+bool HeldCalls::invoke(std::string_view method, std::span<const std::byte> body, Done done) {
   const auto endpoints = endpoints_.lease();
-  if (!endpoints) return;
-  auto passed = std::make_unique<Passed>(Passed{call, outstanding_.begin()});
+  if (!endpoints) return false;
+  auto invoked = std::make_unique<Invoked>(Invoked{outstanding_.begin(), std::move(done)});
   const auto status = endpoints->invoke(
-      endpoints.provider(),
-      to_c(std::string_view{call->method()}),
-      to_c(body),
-      &HeldCalls::answered,
-      passed.get());
-  if (status == SY_OK) static_cast<void>(passed.release());
+      endpoints.provider(), to_c(method), to_c(body), &HeldCalls::answered, invoked.get());
+  if (status == SY_OK) static_cast<void>(invoked.release());
+  return status == SY_OK;
 }
 
 void HeldCalls::answered(void* context, sy_status status, sy_string error, sy_bytes reply) {
-  const std::unique_ptr<Passed> passed{static_cast<Passed*>(context)};
-  if (status != SY_OK) return passed->call->abandon();
-  const auto text = view(error);
-  if (text.empty()) return passed->call->reply(view(reply));
-  passed->call->fail(text);
+  const std::unique_ptr<Invoked> invoked{static_cast<Invoked*>(context)};
+  invoked->done(status, view(error), view(reply));
 }
 
 } // namespace switchyard::catalog

@@ -6,8 +6,10 @@
 #include <plugins/catalog/cluster/outstanding.hpp>
 #include <plugins/catalog/query/call.hpp>
 
+#include <functional>
 #include <mutex>
 #include <span>
+#include <string_view>
 #include <vector>
 
 namespace switchyard::catalog {
@@ -35,8 +37,16 @@ public:
   /// as it would have waited here anyway.
   void take(CallPointer call, bool blocks = false);
 
+  /// As sy_netrpc_done. Any thread.
+  using Done =
+      std::function<void(sy_status status, std::string_view error, std::span<const std::byte>)>;
+
+  /// Makes a call in this process, where it waits as one of a client does. `done` may come from
+  /// inside; false, and it does not come, when nobody can be called.
+  bool invoke(std::string_view method, std::span<const std::byte> body, Done done);
+
 private:
-  struct Passed;
+  struct Invoked;
 
   void pass(const CallPointer& call, std::span<const std::byte> body);
   static void answered(void* context, sy_status status, sy_string error, sy_bytes reply);

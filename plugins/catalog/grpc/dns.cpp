@@ -1,10 +1,17 @@
+#include <switchyard/signal.hpp>
+
+#include <plugins/catalog/endpoints/replies.hpp>
 #include <plugins/catalog/grpc/names.hpp>
 #include <plugins/catalog/grpc/services.hpp>
+#include <proto/consul/codec.hpp>
 
 #include <consul/dns.pb.h>
 
 #include <algorithm>
+#include <atomic>
 #include <consul_dns.descriptors.h>
+#include <memory>
+#include <optional>
 
 namespace switchyard::catalog {
 namespace {
@@ -20,16 +27,37 @@ constexpr std::size_t kUdpAnswersMax = 3;
 // A request waits for the one thread: the longest query, and protobuf around it.
 constexpr std::size_t kRequestMax = kTcpBytesMax + 16;
 
-std::string answer(Server& server, const dns::Query& query, Protocol protocol) {
+constexpr const char* kNotDecoded = "failure decoding dns request: ";
+
+// Ours alone. Only a call of net/rpc can wait for the next version of the plugin.
+constexpr std::string_view kResolve = "Switchyard.Resolve";
+
+// Queries that wait so: strangers are to leave the places of held calls to agents.
+constexpr std::size_t kWaitingMax = 512;
+using Waiting = std::atomic<std::size_t>;
+
+/// The body of kResolve, whose reply is a string with the message of DNS.
+struct ResolveRequest {
+  std::string message;
+  bool tcp = false;
+
+  static consul::Structure structure() {
+    using S = ResolveRequest;
+    static constexpr auto kFields = consul::fields(
+        std::array{consul::field<S, &S::message>("Message"), consul::field<S, &S::tcp>("TCP")});
+    return kFields;
+  }
+};
+
+/// `machine` is null where there is no state.
+std::string answer(Server& server, const Machine* machine, const dns::Query& query, bool tcp) {
   dns::Reply reply;
   reply.code = dns::Code::ServerFailure;
   // One that knows nothing of its cluster yet is not to say, with authority, that there is no such
   // name.
-  if (const auto machine = server.machine();
-      machine && server.leadership().ever() && !server.is_blank()) {
+  if (machine != nullptr && server.leadership().ever() && !server.is_blank())
     reply = look_up_name(*machine->snapshot(), server.config(), query);
-  }
-  if (protocol == PROTOCOL_TCP) return encode_reply(query, reply, kTcpBytesMax);
+  if (tcp) return encode_reply(query, reply, kTcpBytesMax);
   const auto bytes_max = std::max<std::size_t>(query.bytes_max.value_or(0), kUdpBytesMax);
   if (bytes_max == kUdpBytesMax && reply.answers.size() > kUdpAnswersMax) {
     reply.answers.resize(kUdpAnswersMax);
@@ -38,28 +66,63 @@ std::string answer(Server& server, const dns::Query& query, Protocol protocol) {
   return encode_reply(query, reply, bytes_max);
 }
 
-Task<GrpcResult<QueryResponse>> ask(Server& server, const GrpcCall& call, QueryRequest request) {
+void resolve(Server& server, const CallPointer& call, const ResolveRequest& request) {
+  auto query = dns::decode_query(std::as_bytes(std::span{request.message}));
+  if (!query) return call->fail(kNotDecoded + query.error().message());
+  server.name_worker().post([&server, call, query = *std::move(query), tcp = request.tcp] {
+    const auto machine = server.machine();
+    if (!machine) return server.held_calls().take(call);
+    reply_string(*call, answer(server, machine.get(), query, tcp));
+  });
+}
+
+/// The answer of whichever version has the state after a swap; nothing when none gives one.
+Task<std::optional<std::string>>
+ask_successor(Server& server, Waiting& waiting, ResolveRequest request) {
+  std::vector<std::byte> body;
+  consul::encode(request, body);
+  std::optional<std::string> message;
+  Signal answered;
+  const auto done = [&](sy_status status, std::string_view error, auto reply) {
+    if (status == SY_OK && error.empty()) message = msgpack::Reader{reply}.string();
+    answered.give();
+  };
+  const bool waits = ++waiting <= kWaitingMax && server.held_calls().invoke(kResolve, body, done);
+  if (waits) co_await answered;
+  --waiting;
+  co_return message;
+}
+
+Task<GrpcResult<QueryResponse>>
+ask(Server& server, Waiting& waiting, const GrpcCall& call, QueryRequest request) {
   if (request.protocol() != PROTOCOL_TCP && request.protocol() != PROTOCOL_UDP)
     co_return GrpcStatus{SY_GRPC_INVALID_ARGUMENT, "the protocol must be TCP or UDP", {}};
   const auto query = dns::decode_query(std::as_bytes(std::span{request.msg()}));
-  if (!query) {
-    const auto why = "failure decoding dns request: " + query.error().message();
-    co_return GrpcStatus{SY_GRPC_INTERNAL, why, {}};
-  }
+  if (!query) co_return GrpcStatus{SY_GRPC_INTERNAL, kNotDecoded + query.error().message(), {}};
   co_await server.name_worker().turn();
   if (call.cancelled()) co_return GrpcStatus{SY_GRPC_UNAVAILABLE, "the call was cancelled", {}};
+  const bool tcp = request.protocol() == PROTOCOL_TCP;
+  std::optional<std::string> message;
+  if (const auto machine = server.machine()) {
+    message = answer(server, machine.get(), *query, tcp);
+  } else {
+    ResolveRequest again{request.msg(), tcp};
+    message = co_await ask_successor(server, waiting, std::move(again));
+  }
   QueryResponse response;
-  response.set_msg(answer(server, *query, request.protocol()));
+  response.set_msg(message ? *std::move(message) : answer(server, nullptr, *query, tcp));
   co_return response;
 }
 
 } // namespace
 
-GrpcService name_service(Server& server) {
+GrpcService name_service(Server& server, Endpoints& endpoints) {
+  endpoints.anywhere<ResolveRequest>(kResolve, resolve);
+  const auto waiting = std::make_shared<Waiting>(0);
   GrpcMethods methods{kRequestMax};
   methods.unary<QueryRequest, QueryResponse>(
-      "Query", [&server](GrpcCall& call, QueryRequest request) {
-        return ask(server, call, std::move(request));
+      "Query", [&server, waiting](GrpcCall& call, QueryRequest request) {
+        return ask(server, *waiting, call, std::move(request));
       });
   return {
       server.host(),
