@@ -45,6 +45,17 @@ protected:
     }
     return total;
   }
+
+  /// A stream with a longer answer of KVS.List than its window takes, from a client that gives none
+  /// back.
+  std::uint32_t fill_window(YamuxPeer& client, Endpoint& endpoint) {
+    client.miserly = true;
+    const auto stream = client.open(request(1, "KVS.List"));
+    reply(endpoint.take(), std::string{"\xdb\x00\x10\x00\x00", 5} + std::string(0x100000, 'x'));
+    EXPECT_EQ(client.receive(stream, yamux::kWindow).size(), yamux::kWindow);
+    settle();
+    return stream;
+  }
 };
 
 /// Each test brings the plugin up with a configuration of its own.
@@ -256,11 +267,7 @@ TEST_F(NetrpcLimits, ResetsAStreamWhosePeerOpensNoWindow) {
   Endpoint endpoint;
   offer("KVS.List", endpoint);
   YamuxPeer client{open(kMulti)};
-  client.miserly = true;
-  const auto stream = client.open(request(1, "KVS.List"));
-  reply(endpoint.take(), std::string{"\xdb\x00\x10\x00\x00", 5} + std::string(0x100000, 'x'));
-  EXPECT_EQ(client.receive(stream, yamux::kWindow).size(), yamux::kWindow);
-  settle();
+  const auto stream = fill_window(client, endpoint);
   advance(29 * kSecond);
   const auto other = client.open(request(2, "Status.Ping"));
   EXPECT_EQ(client.receive(other, 40), response(2, "Status.Ping"));
@@ -273,11 +280,7 @@ TEST_F(NetrpcLimits, ResetsNoStreamWhoseWindowMayLieUnread) {
   Endpoint endpoint;
   offer("KVS.List", endpoint);
   YamuxPeer client{open(kMulti)};
-  client.miserly = true;
-  const auto stream = client.open(request(1, "KVS.List"));
-  reply(endpoint.take(), std::string{"\xdb\x00\x10\x00\x00", 5} + std::string(0x100000, 'x'));
-  EXPECT_EQ(client.receive(stream, yamux::kWindow).size(), yamux::kWindow);
-  settle();
+  fill_window(client, endpoint);
   advance(20 * kSecond);
   const std::string ping{"\x00\x02\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01", 12};
   EXPECT_LT(stuff(client.socket(), ping), 2u << 20);

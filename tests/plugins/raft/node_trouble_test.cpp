@@ -598,6 +598,15 @@ protected:
     EXPECT_EQ(sender->errors[0].get_future().get(), "");
   }
 
+  /// True once a persistent state machine has applied those of term 2.
+  bool begin_persistent_with_entries() {
+    one.persistent = true;
+    make();
+    begin_with(one);
+    send_entries(2);
+    return comes([&] { return one.written().size() == 3; });
+  }
+
   void hand_over_and_back() {
     const auto text = encode(node->quiet());
     node->let_go();
@@ -612,11 +621,7 @@ protected:
 /// Its answers were lost, it has restarted, and so knows of less that is committed than it has
 /// applied.
 TEST_F(RaftReceiving, AppliesAgainWhatAnOlderSnapshotHasTakenBack) {
-  one.persistent = true;
-  make();
-  begin_with(one);
-  send_entries(2);
-  ASSERT_TRUE(comes([&] { return one.written().size() == 3; }));
+  ASSERT_TRUE(begin_persistent_with_entries());
 
   restart();
   begin_with(one);
@@ -631,11 +636,7 @@ TEST_F(RaftReceiving, AppliesAgainWhatAnOlderSnapshotHasTakenBack) {
 
 /// As after a `recover` of a server that was behind this one.
 TEST_F(RaftReceiving, GoesOnWithNoStateWhoseEntriesALeaderHasReplaced) {
-  one.persistent = true;
-  make();
-  begin_with(one);
-  send_entries(2);
-  ASSERT_TRUE(comes([&] { return one.written().size() == 3; }));
+  ASSERT_TRUE(begin_persistent_with_entries());
   for (int starts = 0; starts < 2; ++starts) {
     restart();
     node->begin({});
@@ -647,11 +648,7 @@ TEST_F(RaftReceiving, GoesOnWithNoStateWhoseEntriesALeaderHasReplaced) {
 }
 
 TEST_F(RaftReceiving, HandsOverWhatALeaderHasReplaced) {
-  one.persistent = true;
-  make();
-  begin_with(one);
-  send_entries(2);
-  ASSERT_TRUE(comes([&] { return one.written().size() == 3; }));
+  ASSERT_TRUE(begin_persistent_with_entries());
   restart();
   node->begin({});
   send_entries(3);
