@@ -7,7 +7,6 @@
 #include <plugins/peering/sessions.hpp>
 #include <proto/peerstream/token.hpp>
 
-#include <chrono>
 #include <string>
 #include <utility>
 
@@ -57,18 +56,16 @@ public:
       try {
         co_return co_await (this->*method)(request);
       } catch (const Failure& failure) {
-        if (!Outcome{failure.status(), failure.what()}.not_now()) throw;
+        if (!not_now(failure.status())) throw;
         if (server_.leaves() || Workers::Clock::now() >= until)
           co_return server_.refuse(failure.what());
       }
-      co_await server_.pause(kAgain);
+      co_await server_.pause(Server::kLookInterval);
     }
     co_return server_.refuse(kNotLeading);
   }
 
 private:
-  static constexpr std::chrono::milliseconds kAgain{20};
-
   void take(
       const peerstream::Token& token,
       const messages::EstablishRequest& request,

@@ -26,12 +26,12 @@ struct Outcome {
     return status != SY_OK && status != SY_INVALID && status != SY_REFUSED &&
            status != SY_UNSUPPORTED;
   }
-
-  /// Whether nothing has happened because a plugin is being swapped, or the lead passes.
-  [[nodiscard]] bool not_now() const noexcept {
-    return status == SY_AGAIN || status == SY_REVOKED || status == SY_RAFT_NOT_LEADER ||
-           status == SY_RAFT_TRANSFERRING;
-  }
 };
+
+/// Whether nothing has happened because a plugin is being swapped, or the lead passes.
+[[nodiscard]] constexpr bool not_now(sy_status status) noexcept {
+  return status == SY_AGAIN || status == SY_REVOKED || status == SY_RAFT_NOT_LEADER ||
+         status == SY_RAFT_TRANSFERRING;
+}
 
 } // namespace switchyard::peering

@@ -14,7 +14,6 @@ namespace {
 // within limits.control_timeout, or their code stays.
 constexpr std::chrono::seconds kApplyTimeout{8};
 constexpr std::size_t kTogether = 64; // commands on their way at once
-constexpr std::chrono::milliseconds kLookInterval{20};
 
 /// Waits for an answer that comes on any thread, perhaps from inside of `begin`, and goes on on the
 /// worker.
@@ -100,7 +99,7 @@ void Server::look(const std::function<void()>& body) const {
     try {
       body();
     } catch (const Failure& failure) {
-      if (failure.status() != SY_AGAIN && failure.status() != SY_REVOKED) throw;
+      if (!not_now(failure.status())) throw;
     }
   });
 }

@@ -67,6 +67,7 @@ public:
 
   /// In a swap of raft or of the catalog a server that leads is not ready(), and is again by then.
   static constexpr std::chrono::seconds kLeadBack{3};
+  static constexpr std::chrono::milliseconds kLookInterval{20}; ///< of who waits for that
 
   /// True once it is ready(); false when another server leads, this plugin leaves, or at `until`.
   [[nodiscard]] Task<bool> becomes_ready(Workers::Clock::time_point until);
