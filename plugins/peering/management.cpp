@@ -88,17 +88,24 @@ std::vector<std::byte> request_for(const char* op, const consul::ExportedService
 
 /// An entry that says nothing would still keep backups from Consul 1.8.
 Task<> drop_empty_exports(Server& server) {
-  if (!co_await server.becomes_ready(Workers::Clock::now() + Server::kLeadBack)) co_return;
+  const auto stays = [&server](const std::string& why) {
+    server.host().log(
+        SY_LOG_WARN, "exported-services stays, empty; export and unexport a service why=" + why);
+  };
+  static_cast<void>(co_await server.becomes_ready(Workers::Clock::now() + Server::kLeadBack));
   std::vector<std::byte> stored;
-  server.look([&] { stored = server.records().exported_services(); }); // it has been written
+  try {
+    stored = server.records().exported_services();
+  } catch (const Failure& failure) { // not for run(), which would begin the change again
+    co_return stays(failure.what());
+  }
   const auto entry = consul::decode<consul::ExportedServices>(stored);
   if (!entry || (entry->services && !entry->services->empty()) ||
       (entry->meta && !entry->meta->empty()))
     co_return;
   auto body = request_for("delete-cas", *entry); // nothing, if somebody has exported since
   const auto [outcome, _] = co_await server.call_bytes("ConfigEntry.Delete", std::move(body));
-  if (!outcome)
-    server.host().log(SY_LOG_WARN, "exported-services stays, empty why=" + outcome.error);
+  if (!outcome) stays(outcome.error);
 }
 
 /// The record of that name, or a new one.

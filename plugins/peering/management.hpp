@@ -58,7 +58,8 @@ public:
       } catch (const Failure& failure) {
         if (!not_now(failure.status())) throw;
         if (server_.leaves() || Workers::Clock::now() >= until)
-          co_return server_.refuse(failure.what());
+          co_return server_.refuse(
+              std::string{failure.what()} + "; nothing has changed: ask again");
       }
       co_await server_.pause(Server::kLookInterval);
     }
