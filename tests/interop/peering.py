@@ -395,6 +395,15 @@ class Failures(Peered):
             writer.join()
         self.becomes({f"web{each}": ["passing"] for each in range(1, next(written))}, there, limit=STEP)
 
+    def test_no_call_waits_for_ever_for_a_leader(self):
+        here = Cluster(self, 3)
+        here.ask("PeeringList")
+        alone, *others = here.members
+        for member in others:
+            member.server.kill()
+        until(lambda: not alone.speaker.call("Status.Leader", b"\x80")[1], "it knows no leader")
+        self.refused(FOLLOWS, here.ask_one, alone, "PeeringList")
+
     def test_no_call_fails_in_a_swap(self):
         here, _ = self.sharing()
         (member,) = here.members
