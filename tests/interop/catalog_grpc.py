@@ -167,6 +167,8 @@ class Services(unittest.TestCase):
         error, reply = self.speaker.call("Switchyard.Resolve", pack({"Message": dns_query.query(7, "n1.node.consul", dns_query.A)}))
         self.assertEqual((error, [record.data for record in dns_query.reply(7, reply).answers]), ("", ["10.0.0.1"]))
         self.assertIn("failure decoding dns request", self.speaker.call("Switchyard.Resolve", pack({"Message": b"\0"}))[0])
+        padded = {"Message": dns_query.query(7, "n1.node.consul", dns_query.A), "Other": bytes(66_000)}
+        self.assertIn("longer than a query of DNS", self.speaker.call("Switchyard.Resolve", pack(padded))[0])
 
     def test_a_server_that_has_never_had_a_leader_denies_no_name(self):
         founders = [{"node": f"s{port}", "address": f"127.0.0.1:{port}"} for port in free_ports("127.0.0.1", 3)]

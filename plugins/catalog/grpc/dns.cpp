@@ -31,6 +31,7 @@ constexpr const char* kNotDecoded = "failure decoding dns request: ";
 
 // Ours alone. Only a call of net/rpc can wait for the next version of the plugin.
 constexpr std::string_view kResolve = "Switchyard.Resolve";
+constexpr std::size_t kResolveMax = kRequestMax + 32; // it waits as well, with msgpack around it
 
 // Queries that wait so: strangers are to leave the places of held calls to agents.
 constexpr std::size_t kWaitingMax = 512;
@@ -67,6 +68,8 @@ std::string answer(Server& server, const Machine* machine, const dns::Query& que
 }
 
 void resolve(Server& server, const CallPointer& call, const ResolveRequest& request) {
+  if (call->body().size() > kResolveMax)
+    return call->fail("the request is longer than a query of DNS can be");
   auto query = dns::decode_query(std::as_bytes(std::span{request.message}));
   if (!query) return call->fail(kNotDecoded + query.error().message());
   server.name_worker().post([&server, call, query = *std::move(query), tcp = request.tcp] {
