@@ -53,12 +53,6 @@ bool is_of_agent(const consul::Node& node) {
   return node.meta && node.meta->contains("consul-network-segment");
 }
 
-/// Nothing has happened, and the leader may do it.
-bool elsewhere(sy_status status) {
-  return status == SY_RAFT_NOT_LEADER || status == SY_RAFT_TRANSFERRING ||
-         status == SY_RAFT_NOT_NOW || status == SY_REVOKED || status == SY_AGAIN;
-}
-
 // A session that could not be ended is tried again so late.
 constexpr std::chrono::nanoseconds kAgain = std::chrono::seconds{1};
 
@@ -69,11 +63,6 @@ constexpr std::chrono::minutes kSessionsInterval{1};
 // What every server of Consul is in the catalog.
 constexpr std::string_view kConsulService = "consul";
 constexpr const char* kNonVoter = "non_voter"; // in its metadata, by Consul's leaders too
-
-/// Of a call that raft has not taken: one that comes while raft is swapped has not begun.
-RaftOutcome not_begun(sy_status status) {
-  return {status == SY_CANCELLED ? sy_status{SY_AGAIN} : status, 0, {}, {}};
-}
 
 /// Why a command has come to nothing, or to nobody knows what.
 std::string_view sentence(sy_status status) {
@@ -538,7 +527,7 @@ void Server::propose(
   const auto done = [this, given = pending.get()](const RaftOutcome& outcome) {
     const std::unique_ptr<Pending> ended{given};
     auto& [_, answered, asked, again, tell] = *ended;
-    if (elsewhere(outcome.status)) {
+    if (raft_not_now(outcome.status)) {
       return router_.again(answered, std::move(asked), std::move(again));
     }
     if (outcome.status != SY_OK) return answered->fail(sentence(outcome.status));
@@ -549,7 +538,7 @@ void Server::propose(
   };
   const auto status = raft_.propose(command, config_.apply_timeout, done);
   static_cast<void>(pending.release());
-  if (status != SY_OK) done(not_begun(status));
+  if (status != SY_OK) done({status, 0, {}, {}});
 }
 
 bool Server::is_blank() const {
@@ -584,7 +573,7 @@ void Server::remove_peer(
     const CallPointer& call, const std::string& id, Terms terms, Router::Here here) {
   const auto done =
       [this, call, terms, here, token = outstanding_.begin()](const RaftOutcome& outcome) {
-        if (elsewhere(outcome.status)) return router_.again(call, terms, here);
+        if (raft_not_now(outcome.status)) return router_.again(call, terms, here);
         if (outcome.status == SY_OK) return reply_empty(*call);
         call->fail(outcome.error.empty() ? sentence(outcome.status) : outcome.error);
       };
@@ -592,7 +581,7 @@ void Server::remove_peer(
   change.kind = SY_RAFT_REMOVE;
   change.id = to_c(std::string_view{id});
   const auto status = raft_.change(change, config_.apply_timeout, done);
-  if (status != SY_OK) done(not_begun(status));
+  if (status != SY_OK) done({status, 0, {}, {}});
 }
 
 void Server::verify(const CallPointer& call, Terms terms, Router::Here here, Router::Here then) {

@@ -41,7 +41,7 @@ GrpcStatus failed(const Outcome& outcome) {
 /// The first write of a method. Throws Failure when that is to be begun again.
 Task<Outcome> write_record(Server& server, const messages::PeeringWriteRequest& write) {
   auto outcome = co_await server.propose(CommandType::PeeringWrite, write);
-  if (not_now(outcome.status)) throw Failure{outcome.status, outcome.error};
+  if (raft_not_now(outcome.status)) throw Failure{outcome.status, outcome.error};
   co_return outcome;
 }
 

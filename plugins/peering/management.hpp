@@ -56,7 +56,7 @@ public:
       try {
         co_return co_await (this->*method)(request);
       } catch (const Failure& failure) {
-        if (!not_now(failure.status())) throw;
+        if (!raft_not_now(failure.status())) throw;
         if (server_.leaves() || Workers::Clock::now() >= until)
           co_return server_.refuse(
               std::string{failure.what()} + "; nothing has changed: ask again");

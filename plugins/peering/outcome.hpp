@@ -1,6 +1,5 @@
 #pragma once
 
-#include <switchyard/raft/consensus.h>
 #include <switchyard/status.hpp>
 
 #include <string>
@@ -27,11 +26,5 @@ struct Outcome {
            status != SY_UNSUPPORTED;
   }
 };
-
-/// Whether nothing has happened because a plugin is being swapped, or the lead passes.
-[[nodiscard]] constexpr bool not_now(sy_status status) noexcept {
-  return status == SY_AGAIN || status == SY_REVOKED || status == SY_RAFT_NOT_LEADER ||
-         status == SY_RAFT_TRANSFERRING;
-}
 
 } // namespace switchyard::peering

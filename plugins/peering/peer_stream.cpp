@@ -36,7 +36,7 @@ exchange_secret(Server& server, ExchangeSecretRequest request) {
   write.mutable_exchange_secret()->set_establishment_secret(request.establishmentsecret());
   write.mutable_exchange_secret()->set_pending_stream_secret(response.streamsecret());
   const auto outcome = co_await server.propose(CommandType::PeeringSecretsWrite, write);
-  if (not_now(outcome.status)) co_return server.refuse(outcome.error);
+  if (raft_not_now(outcome.status)) co_return server.refuse(outcome.error);
   if (!outcome) co_return GrpcStatus{SY_GRPC_INTERNAL, outcome.error, {}};
   co_return response;
 }

@@ -99,7 +99,7 @@ void Server::look(const std::function<void()>& body) const {
     try {
       body();
     } catch (const Failure& failure) {
-      if (!not_now(failure.status())) throw;
+      if (!raft_not_now(failure.status())) throw;
     }
   });
 }
@@ -142,9 +142,7 @@ Task<Outcome> Server::propose_all(
       ++flight->up;
       const auto type = static_cast<std::uint8_t>(command);
       const auto status = catalog_.propose(type, *next++, kApplyTimeout, done);
-      // One that a swap of raft keeps from beginning is not one of which nobody knows the end.
-      if (status != SY_OK)
-        done({status == SY_CANCELLED ? sy_status{SY_AGAIN} : status, 0, {}, why_not(status)});
+      if (status != SY_OK) done({status, 0, {}, why_not(status)});
     } else if (flight->up != 0) {
       co_await flight->landed;
     } else {

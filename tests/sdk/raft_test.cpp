@@ -89,6 +89,27 @@ struct Joined {
   bool stands = false;
 };
 
+TEST(SdkRaftCall, IsToBeMadeAgainOnlyIfItHasNotBegun) {
+  const FakeHost fake;
+  const Host host{fake.get()};
+  std::vector<sy_status> told;
+  const auto done = [&](const RaftOutcome& outcome) { told.push_back(outcome.status); };
+
+  EXPECT_TRUE(raft_not_now(begin_raft_call(host, done, [](auto, void*) { return SY_CANCELLED; })));
+  EXPECT_FALSE(raft_not_now(begin_raft_call(host, done, [](auto, void*) { return SY_LIMIT; })));
+  EXPECT_THAT(told, testing::IsEmpty());
+
+  std::function<void()> cancel;
+  const auto begin = [&](sy_raft_done ended, void* context) {
+    cancel = [=] { ended(context, SY_CANCELLED, 0, {}, nullptr); };
+    return SY_OK;
+  };
+  ASSERT_EQ(begin_raft_call(host, done, begin), SY_OK);
+  cancel();
+  ASSERT_THAT(told, testing::ElementsAre(SY_CANCELLED));
+  EXPECT_FALSE(raft_not_now(told[0]));
+}
+
 class SdkRaftMachine : public testing::Test {
 protected:
   SdkRaftMachine() { host.offer(SY_JOURNAL, &kJournal); }

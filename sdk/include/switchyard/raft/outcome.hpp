@@ -24,8 +24,16 @@ struct RaftOutcome {
   using Done = std::function<void(const RaftOutcome&)>;
 };
 
+/// Whether a call that has ended with `status`, or was refused with it, has changed nothing and may
+/// be made again, later or at the leader: a plugin is being swapped, or the lead is elsewhere.
+[[nodiscard]] constexpr bool raft_not_now(sy_status status) noexcept {
+  return status == SY_AGAIN || status == SY_REVOKED || status == SY_RAFT_NOT_LEADER ||
+         status == SY_RAFT_TRANSFERRING || status == SY_RAFT_NOT_NOW;
+}
+
 /// Lets `start(sy_raft_done, void* context)` begin a call that tells `done`, unless it returns
-/// anything but SY_OK. Any thread.
+/// anything but SY_OK. Its SY_CANCELLED is returned as SY_AGAIN: that call has not begun, while
+/// nobody knows what has become of one that ends so. Any thread.
 template <class Start>
 sy_status begin_raft_call(const Host& host, RaftOutcome::Done done, Start start) {
   struct Pending {
@@ -46,7 +54,7 @@ sy_status begin_raft_call(const Host& host, RaftOutcome::Done done, Start start)
   auto pending = std::make_unique<Pending>(Pending{host, std::move(done)});
   const sy_status status = start(ended, pending.get());
   if (status == SY_OK) static_cast<void>(pending.release());
-  return status;
+  return status == SY_CANCELLED ? SY_AGAIN : status;
 }
 
 } // namespace switchyard
