@@ -4,7 +4,6 @@
 #include <plugins/peering/status.hpp>
 #include <proto/peerstream/status.hpp>
 
-#include <coroutine>
 #include <memory>
 
 namespace switchyard::peering {
@@ -14,42 +13,6 @@ namespace {
 // within limits.control_timeout, or their code stays.
 constexpr std::chrono::seconds kApplyTimeout{8};
 constexpr std::size_t kTogether = 64; // commands on their way at once
-
-/// Waits for an answer that comes on any thread, perhaps from inside of `begin`, and goes on on the
-/// worker.
-template <class Begin>
-class [[nodiscard]] Answered {
-public:
-  Answered(Workers& worker, Begin begin) : worker_{worker}, begin_{std::move(begin)} {}
-
-  [[nodiscard]] bool await_ready() const noexcept { return false; }
-
-  /// Not inlined: the coroutine may have gone on before this returns.
-  [[nodiscard, gnu::noinline]] bool await_suspend(std::coroutine_handle<> waiting) {
-    waiting_ = waiting;
-    const auto status = begin_(*this);
-    if (status == SY_OK) return true;
-    outcome_ = {status, {}};
-    return false;
-  }
-
-  [[nodiscard]] std::pair<Outcome, std::vector<std::byte>> await_resume() {
-    return {std::move(outcome_), std::move(body_)};
-  }
-
-  void answer(sy_status status, std::string_view error, std::span<const std::byte> body) {
-    outcome_ = {status, error};
-    body_.assign(body.begin(), body.end());
-    worker_.post([waiting = waiting_] { waiting.resume(); });
-  }
-
-private:
-  Workers& worker_;
-  Begin begin_;
-  std::coroutine_handle<> waiting_;
-  Outcome outcome_;
-  std::vector<std::byte> body_;
-};
 
 std::string_view why_not(sy_status status) {
   return status == SY_UNSUPPORTED
@@ -64,7 +27,7 @@ Server::Server(const Host& host, Config config)
       config_{std::move(config)},
       catalog_{host},
       raft_{host},
-      endpoints_{host, SY_NETRPC_ENDPOINTS},
+      netrpc_{host},
       grpc_{host, SY_GRPC_CLIENT} {}
 
 std::string Server::leader() const {
@@ -152,19 +115,17 @@ Task<Outcome> Server::propose_all(
 }
 
 Task<Server::Answer> Server::call_bytes(std::string method, std::vector<std::byte> body) {
-  const auto begin = [&](auto& answered) {
-    const auto endpoints = endpoints_.lease();
-    if (!endpoints) return SY_REVOKED;
-    const sy_netrpc_done done =
-        [](void* context, sy_status status, sy_string error, sy_bytes reply) noexcept {
-          auto& self = *static_cast<std::remove_reference_t<decltype(answered)>*>(context);
-          if (status == SY_OK && error.size != 0) status = SY_REFUSED;
-          self.answer(status, view(error), view(reply));
-        };
-    return endpoints->invoke(
-        endpoints.provider(), to_c(std::string_view{method}), to_c(body), done, &answered);
-  };
-  co_return co_await Answered{worker_, begin};
+  Answer answer;
+  Signal answered;
+  const auto status = netrpc_.invoke(method, body, [&](const NetrpcOutcome& told) {
+    const bool refused = told.status == SY_OK && !told.error.empty();
+    answer.first = {refused ? SY_REFUSED : told.status, told.error};
+    answer.second.assign(told.reply.begin(), told.reply.end());
+    worker_.post([&answered] { answered.give(); });
+  });
+  if (status != SY_OK) co_return Answer{{status, {}}, {}};
+  co_await answered;
+  co_return answer;
 }
 
 } // namespace switchyard::peering

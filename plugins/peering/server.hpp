@@ -4,7 +4,7 @@
 #include <switchyard/grpc/client.h>
 #include <switchyard/grpc/status.hpp>
 #include <switchyard/interfaces.hpp>
-#include <switchyard/netrpc/endpoints.h>
+#include <switchyard/netrpc/invoker.hpp>
 #include <switchyard/raft/consensus.hpp>
 #include <switchyard/task.hpp>
 #include <switchyard/workers.hpp>
@@ -145,7 +145,7 @@ private:
   const Config config_;
   const CatalogState catalog_;
   const RaftConsensus raft_;
-  const InterfaceHandle<sy_netrpc_endpoints> endpoints_;
+  const NetrpcInvoker netrpc_;
   const InterfaceHandle<sy_grpc_client> grpc_;
   const Records records_{catalog_};
   Turns rewrites_;

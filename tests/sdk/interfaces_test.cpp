@@ -1,10 +1,13 @@
 #include <switchyard/interfaces.hpp>
 #include <switchyard/netrpc/endpoints.hpp>
+#include <switchyard/netrpc/invoker.hpp>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <tests/peer/fake_host.hpp>
 
+#include <functional>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -204,6 +207,59 @@ TEST(NetrpcEndpoint, IsNotToldWhenItDoesNotAsk) {
     EXPECT_EQ(Registered::key, "Example.Do");
   }
   EXPECT_EQ(Registered::key, "");
+}
+
+/// A netrpc that has one method, and answers that when a test says so.
+struct Invoked {
+  static inline std::function<void(std::string_view error)> answer;
+
+  static constexpr sy_netrpc_endpoints kEndpoints{
+      {},
+      [](void*, sy_string method, sy_bytes body, sy_netrpc_done done, void* context) -> sy_status {
+        if (view(method) != "Example.Do") return SY_NOT_FOUND;
+        answer = [=](std::string_view error) { done(context, SY_OK, to_c(error), body); };
+        return SY_OK;
+      }};
+
+  static constexpr sy_interfaces kInterfaces{
+      sizeof(sy_interfaces),
+      0,
+      [](const sy_host*, const char* id, sy_interface** handle, sy_error*) -> sy_status {
+        EXPECT_STREQ(id, SY_NETRPC_ENDPOINTS);
+        *handle = reinterpret_cast<sy_interface*>(&answer);
+        return SY_OK;
+      },
+      [](sy_interface*) {},
+      [](sy_interface*, sy_lease* lease) -> sy_status {
+        *lease = {&kEndpoints, nullptr, nullptr};
+        return SY_OK;
+      },
+      [](sy_lease*) {},
+      nullptr};
+};
+
+TEST(NetrpcInvoker, KeepsWhomItIsToTellUntilTheCallHasEnded) {
+  FakeHost fake;
+  fake.offer(SY_INTERFACES, &Invoked::kInterfaces);
+  const NetrpcInvoker invoker{Host{fake.get()}};
+  const auto body = std::as_bytes(std::span{std::string_view{"ping"}});
+  const auto replied = std::make_shared<std::size_t>(0);
+  const auto done = [replied](const NetrpcOutcome& outcome) {
+    if (!outcome.error.empty()) throw std::runtime_error{std::string{outcome.error}};
+    *replied += outcome.reply.size();
+  };
+  const auto holders = replied.use_count();
+
+  EXPECT_EQ(invoker.invoke("Example.Other", body, done), SY_NOT_FOUND);
+  EXPECT_EQ(replied.use_count(), holders);
+  for (const auto* error : {"", "no such thing"}) {
+    ASSERT_EQ(invoker.invoke("Example.Do", body, done), SY_OK);
+    EXPECT_EQ(replied.use_count(), holders + 1);
+    Invoked::answer(error);
+    EXPECT_EQ(replied.use_count(), holders);
+  }
+  EXPECT_EQ(*replied, body.size());
+  EXPECT_THAT(fake.lines(), ElementsAre("no such thing"));
 }
 
 } // namespace

@@ -9,12 +9,14 @@ namespace {
 // More than that in the moment of a swap fail: their clients ask again.
 constexpr std::size_t kCallsMax = 4096;
 
-} // namespace
-
-struct HeldCalls::Invoked {
+struct Counted {
   Outstanding::Token token; ///< goes last
-  Done done;
+  NetrpcInvoker::Done done;
+
+  void operator()(const NetrpcOutcome& told) const { done(told); }
 };
+
+} // namespace
 
 void HeldCalls::hold() {
   const std::lock_guard lock{mutex_};
@@ -53,26 +55,15 @@ void HeldCalls::take(CallPointer call, bool blocks) {
 }
 
 void HeldCalls::pass(const CallPointer& call, std::span<const std::byte> body) {
-  const auto done = [call](sy_status status, std::string_view error, auto reply) {
-    if (status != SY_OK) return call->abandon();
-    error.empty() ? call->reply(reply) : call->fail(error);
-  };
-  invoke(call->method(), body, done);
+  invoke(call->method(), body, [call](const NetrpcOutcome& told) {
+    if (told.status != SY_OK) return call->abandon();
+    told.error.empty() ? call->reply(told.reply) : call->fail(told.error);
+  });
 }
 
-bool HeldCalls::invoke(std::string_view method, std::span<const std::byte> body, Done done) {
-  const auto endpoints = endpoints_.lease();
-  if (!endpoints) return false;
-  auto invoked = std::make_unique<Invoked>(Invoked{outstanding_.begin(), std::move(done)});
-  const auto status = endpoints->invoke(
-      endpoints.provider(), to_c(method), to_c(body), &HeldCalls::answered, invoked.get());
-  if (status == SY_OK) static_cast<void>(invoked.release());
-  return status == SY_OK;
-}
-
-void HeldCalls::answered(void* context, sy_status status, sy_string error, sy_bytes reply) {
-  const std::unique_ptr<Invoked> invoked{static_cast<Invoked*>(context)};
-  invoked->done(status, view(error), view(reply));
+bool HeldCalls::invoke(
+    std::string_view method, std::span<const std::byte> body, NetrpcInvoker::Done done) {
+  return netrpc_.invoke(method, body, Counted{outstanding_.begin(), std::move(done)}) == SY_OK;
 }
 
 } // namespace switchyard::catalog

@@ -1,12 +1,10 @@
 #pragma once
 
-#include <switchyard/interfaces.hpp>
-#include <switchyard/netrpc/endpoints.h>
+#include <switchyard/netrpc/invoker.hpp>
 
 #include <plugins/catalog/cluster/outstanding.hpp>
 #include <plugins/catalog/query/call.hpp>
 
-#include <functional>
 #include <mutex>
 #include <span>
 #include <string_view>
@@ -20,7 +18,7 @@ class HeldCalls {
 public:
   /// `outstanding` outlives this.
   HeldCalls(const Host& host, Outstanding& outstanding)
-      : outstanding_{outstanding}, endpoints_{host, SY_NETRPC_ENDPOINTS} {}
+      : outstanding_{outstanding}, netrpc_{host} {}
 
   /// From now on calls wait.
   void hold();
@@ -37,22 +35,15 @@ public:
   /// as it would have waited here anyway.
   void take(CallPointer call, bool blocks = false);
 
-  /// As sy_netrpc_done. Any thread.
-  using Done =
-      std::function<void(sy_status status, std::string_view error, std::span<const std::byte>)>;
-
   /// Makes a call in this process, where it waits as one of a client does. `done` may come from
   /// inside; false, and it does not come, when nobody can be called.
-  bool invoke(std::string_view method, std::span<const std::byte> body, Done done);
+  bool invoke(std::string_view method, std::span<const std::byte> body, NetrpcInvoker::Done done);
 
 private:
-  struct Invoked;
-
   void pass(const CallPointer& call, std::span<const std::byte> body);
-  static void answered(void* context, sy_status status, sy_string error, sy_bytes reply);
 
   Outstanding& outstanding_;
-  const InterfaceHandle<sy_netrpc_endpoints> endpoints_;
+  const NetrpcInvoker netrpc_;
   std::mutex mutex_;
   bool waits_ = false;
   std::vector<CallPointer> calls_;

@@ -86,8 +86,8 @@ ask_successor(Server& server, Waiting& waiting, ResolveRequest request) {
   consul::encode(request, body);
   std::optional<std::string> message;
   Signal answered;
-  const auto done = [&](sy_status status, std::string_view error, auto reply) {
-    if (status == SY_OK && error.empty()) message = msgpack::Reader{reply}.string();
+  const auto done = [&](const NetrpcOutcome& told) {
+    if (told.status == SY_OK && told.error.empty()) message = msgpack::Reader{told.reply}.string();
     answered.give();
   };
   const bool waits = ++waiting <= kWaitingMax && server.held_calls().invoke(kResolve, body, done);
