@@ -6,4 +6,4 @@ add_library(switchyard::host_check ALIAS host_check)
 target_include_directories(host_check PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(host_check
   PUBLIC switchyard::host_plugin
-  PRIVATE switchyard::host_control switchyard::host_json switchyard::host_serve switchyard_warnings)
+  PRIVATE switchyard::host_control switchyard::host_file switchyard::host_json switchyard::host_serve switchyard_warnings)

@@ -1,6 +1,7 @@
 #include <host/check/heap_gauge.hpp>
 #include <host/check/served.hpp>
 #include <host/control/client.hpp>
+#include <host/file/read_file.hpp>
 #include <host/log/clean.hpp>
 #include <host/plugin/child_process.hpp>
 
@@ -17,8 +18,6 @@
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <poll.h>
 #include <regex>
 #include <spawn.h>
@@ -308,8 +307,8 @@ std::string Served::verdict(int wait_status) const {
 }
 
 std::string Served::log() const {
-  std::ifstream from{directory_ + "/log", std::ios::binary};
-  return {std::istreambuf_iterator<char>{from}, {}};
+  auto text = read_file(directory_ + "/log");
+  return text ? *std::move(text) : std::string{};
 }
 
 std::vector<std::string> Served::retained() const {

@@ -1,6 +1,7 @@
 #include "report.hpp"
 
 #include <host/file/new_file.hpp>
+#include <host/file/read_file.hpp>
 #include <proto/x509/certificate.hpp>
 
 #include <boost/algorithm/string/predicate.hpp>
@@ -10,8 +11,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <unistd.h>
 #include <utility>
@@ -30,9 +29,15 @@ bool exists(const std::string& path) {
   return access(path.c_str(), F_OK) == 0;
 }
 
-std::string read(const std::string& path) {
-  std::ifstream input{path, std::ios::binary};
-  return {std::istreambuf_iterator<char>{input}, {}};
+OrFailure<Certificate> read_pair(const std::string& path) {
+  Certificate pair;
+  for (auto& [file, text] :
+       {std::pair{path + ".pem", &pair.certificate}, {path + "-key.pem", &pair.key}}) {
+    auto read = read_file(file);
+    if (!read) return CertificateFailure{file + " cannot be read: " + read.error().message()};
+    *text = *std::move(read);
+  }
+  return pair;
 }
 
 /// Letters, digits and hyphens in labels of 1 to 63; and '_', as Consul's datacenters may have.
@@ -80,7 +85,7 @@ OrFailure<Certificate> authority_in(const std::string& dir, std::time_t now, Wri
         path + (certificate ? "-key.pem" : ".pem") +
         " is missing beside the other half of the authority; put it back, or take another --dir"};
   }
-  if (certificate) return Certificate{read(path + ".pem"), read(path + "-key.pem")};
+  if (certificate) return read_pair(path);
 
   auto made = make_authority(now, kAuthorityDays);
   if (!made) return made;
@@ -110,9 +115,9 @@ std::string refuse(const CertificateOrder& order, const std::string& path) {
   for (const auto& file : {path + ".pem", path + "-key.pem"}) {
     if (exists(file) && !order.force) return file + " is already there; --force replaces it";
   }
-  const auto before = order.client.empty() ? read(path + ".pem") : std::string{};
+  const auto before = read_file(path + ".pem");
   const auto name = server_subject({}, order.dc, order.domain).common_name;
-  if (is_certificate(before) && !is_for(before, name)) {
+  if (order.client.empty() && before && is_certificate(*before) && !is_for(*before, name)) {
     return path + ".pem is not for " + name +
            ": say the --dc and --domain that it was made with, or remove it first";
   }

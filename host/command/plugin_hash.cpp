@@ -1,14 +1,13 @@
 #include "report.hpp"
 
 #include <host/file/new_file.hpp>
+#include <host/file/read_file.hpp>
 #include <host/plugin/staging.hpp>
 #include <host/plugin/trust.hpp>
 
 #include <boost/json/object.hpp>
 
-#include <fstream>
 #include <span>
-#include <sstream>
 
 namespace switchyard::host {
 
@@ -24,11 +23,10 @@ ExitCode plugin_hash(Output output, const std::string& file) {
 }
 
 ExitCode plugin_sign(Output output, const std::string& file, const std::string& key) {
-  std::ostringstream read; // which takes what a directory throws
-  read << std::ifstream{file, std::ios::binary}.rdbuf();
-  const auto bytes = read.str();
-  if (!read) return report(output, kFailed, file + " cannot be read, or is empty");
-  const auto signature = sign(std::as_bytes(std::span{bytes}), key);
+  const auto bytes = read_file(file);
+  if (!bytes) return report(output, kFailed, file + " cannot be read: " + bytes.error().message());
+  if (bytes->empty()) return report(output, kFailed, file + " is empty");
+  const auto signature = sign(std::as_bytes(std::span{*bytes}), key);
   if (!signature) return report(output, kFailed, "key " + key + ": " + signature.error().clause);
   const auto path = file + ".sig";
   if (const auto written = write_file(path, *signature, 0644, Existing::Replace); !written)

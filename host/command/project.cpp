@@ -3,11 +3,10 @@
 #include <switchyard/version.h>
 
 #include <host/file/new_file.hpp>
+#include <host/file/read_file.hpp>
 
 #include <algorithm>
 #include <array>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -62,12 +61,6 @@ std::string_view filled(std::string_view key, std::string_view id) {
   return key;
 }
 
-std::optional<std::string> read(const fs::path& file) {
-  std::ifstream from{file, std::ios::binary};
-  if (!from) return std::nullopt;
-  return std::string{std::istreambuf_iterator<char>{from}, {}};
-}
-
 /// Fills the files of `from` into `folder`; a sentence when one cannot be read or written.
 std::optional<std::string> copy_filled(
     const fs::path& from,
@@ -78,8 +71,8 @@ std::optional<std::string> copy_filled(
   for (fs::recursive_directory_iterator at{from, ec}, end; !ec && at != end; at.increment(ec)) {
     const auto name = at->path().lexically_relative(from);
     if (at->is_directory()) continue;
-    const auto text = read(at->path());
-    if (!text) return at->path().string() + " cannot be read";
+    const auto text = read_file(at->path());
+    if (!text) return at->path().string() + " cannot be read: " + text.error().message();
     const auto into = folder / name;
     fs::create_directories(into.parent_path(), ec);
     if (ec) break;

@@ -4,6 +4,7 @@
 #include "nearest.hpp"
 #include "rules.hpp"
 
+#include <host/file/read_file.hpp>
 #include <proto/settings/duration.hpp>
 #include <proto/sniff/tag.hpp>
 
@@ -13,7 +14,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cmath>
-#include <fstream>
 #include <span>
 #include <utility>
 
@@ -497,17 +497,12 @@ boost::system::result<Config, ConfigError> parse(std::string_view text, const st
 namespace {
 
 boost::system::result<std::string, ConfigError> read_text(const std::string& file) {
-  std::ifstream input{file, std::ios::binary};
-  if (!input) {
-    const auto why = boost::system::error_code{errno, boost::system::system_category()}.message();
-    return cannot_read(file, "cannot be read: " + why + "; --config FILE names another file");
-  }
-  std::string text(kFileSizeMax + 1, '\0');
-  input.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (input.bad()) return cannot_read(file, "cannot be read: is it a directory?");
-  text.resize(static_cast<std::size_t>(input.gcount()));
-  if (text.size() > kFileSizeMax) return cannot_read(file, "is larger than 1 MiB");
-  return {boost::system::in_place_value, std::move(text)}; // a ConfigError could be made of it, too
+  auto text = read_file(file, kFileSizeMax);
+  // In place, for a ConfigError could be made of it, too.
+  if (text) return {boost::system::in_place_value, *std::move(text)};
+  if (text.error().value() == EFBIG) return cannot_read(file, "is larger than 1 MiB");
+  const auto why = text.error().message();
+  return cannot_read(file, "cannot be read: " + why + "; --config FILE names another file");
 }
 
 } // namespace

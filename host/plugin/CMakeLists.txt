@@ -16,4 +16,4 @@ add_library(switchyard::host_plugin ALIAS host_plugin)
 target_compile_definitions(host_plugin PRIVATE BOOST_DLL_USE_STD_FS)
 target_link_libraries(host_plugin
   PUBLIC switchyard::host_plugin_file switchyard::host_route switchyard::host_services
-  PRIVATE switchyard::host_crash switchyard::host_json OpenSSL::Crypto ${CMAKE_DL_LIBS} switchyard_warnings)
+  PRIVATE switchyard::host_crash switchyard::host_file switchyard::host_json OpenSSL::Crypto ${CMAKE_DL_LIBS} switchyard_warnings)

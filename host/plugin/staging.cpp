@@ -1,3 +1,4 @@
+#include <host/file/read_directory.hpp>
 #include <host/plugin/staging.hpp>
 #include <host/plugin/trust.hpp>
 #include <host/plugin/verify.hpp>
@@ -184,7 +185,7 @@ bool is_name_of_copy(std::string_view name) {
 /// Removes the copies of processes that have ended, and nothing that an operator has put there.
 void remove_leftovers(const std::string& directory) {
   std::error_code ec;
-  for (const auto& entry : fs::directory_iterator{directory, ec}) {
+  for (const auto& entry : read_directory(directory)) {
     if (!entry.is_regular_file(ec) || entry.is_symlink(ec)) continue;
     if (!is_name_of_copy(entry.path().filename().native())) continue;
     const FileDescriptor file{::open(entry.path().c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW)};

@@ -1,4 +1,6 @@
 #include <host/file/new_file.hpp>
+#include <host/file/read_directory.hpp>
+#include <host/file/read_file.hpp>
 #include <host/plugin/generations.hpp>
 #include <host/plugin/staging.hpp>
 #include <host/plugin/verify.hpp>
@@ -11,8 +13,6 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
@@ -109,14 +109,13 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
   std::error_code ec;
   SwapRecords opened{fs::absolute(data_dir, ec).lexically_normal().native()};
   const auto file = opened.data_dir_ + "/swapped.json";
-  std::ifstream input{file, std::ios::binary};
-  if (!input && errno == ENOENT) return opened;
-  if (!input) {
-    return file + ", which says what plugin swap has brought, cannot be read: " +
-           std::error_code{errno, std::generic_category()}.message();
+  const auto text = read_file(file);
+  if (!text && text.error().value() == ENOENT) return opened;
+  if (!text) {
+    return file +
+           ", which says what plugin swap has brought, cannot be read: " + text.error().message();
   }
-  const std::string text{std::istreambuf_iterator<char>{input}, {}};
-  auto records = parse_swap_records(text);
+  auto records = parse_swap_records(*text);
   if (!records) {
     return file + ", which says what plugin swap has brought, cannot be used: " + records.error() +
            ": remove it, then what plugins.toml says is started";
@@ -479,7 +478,7 @@ void SwapRecords::remove_copies_unneeded() const {
     if (record) need(*record);
   }
   std::error_code ec;
-  for (const auto& entry : fs::directory_iterator{data_dir_ + "/kept", ec}) {
+  for (const auto& entry : read_directory(data_dir_ + "/kept")) {
     if (std::ranges::find(needed, entry.path().native()) == needed.end())
       fs::remove(entry.path(), ec);
   }

@@ -1,3 +1,4 @@
+#include <host/file/read_file.hpp>
 #include <host/plugin/elf.hpp>
 #include <host/plugin/generations.hpp>
 #include <host/services/interfaces.hpp>
@@ -6,8 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <fstream>
-#include <iterator>
 #include <span>
 #include <string_view>
 
@@ -21,9 +20,9 @@ constexpr std::array<std::string_view, 2> kThreadLocal{
 
 /// Whether the copy that runs imports one of kThreadLocal.
 bool has_thread_locals(const std::string& staged) {
-  std::ifstream file{staged, std::ios::binary};
-  const std::string text{std::istreambuf_iterator<char>{file}, {}};
-  const auto elf = read_elf(std::as_bytes(std::span{text}));
+  const auto text = read_file(staged);
+  if (!text) return false;
+  const auto elf = read_elf(std::as_bytes(std::span{*text}));
   return elf && std::ranges::any_of(elf->imported, [](std::string_view name) {
            return std::ranges::find(kThreadLocal, name) != kThreadLocal.end();
          });

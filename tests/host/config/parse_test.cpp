@@ -479,7 +479,9 @@ TEST(Load, ReadsTheFileAndSaysWhyItCannot) {
   EXPECT_EQ(
       describe(load(path).error()),
       path + ": cannot be read: No such file or directory; --config FILE names another file\n");
-  EXPECT_EQ(describe(load("/").error()), "/: cannot be read: is it a directory?\n");
+  EXPECT_EQ(
+      describe(load("/").error()),
+      "/: cannot be read: Is a directory; --config FILE names another file\n");
 }
 
 } // namespace
