@@ -28,8 +28,9 @@ bool make_durable(const std::string& path) {
 std::set<std::string> states_in(const std::string& directory) {
   std::set<std::string> names;
   std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator{directory, error}) {
-    auto name = entry.path().filename().string();
+  for (std::filesystem::directory_iterator at{directory, error}, end; !error && at != end;
+       at.increment(error)) {
+    auto name = at->path().filename().string();
     if (name.starts_with(kStatePrefix)) names.insert(std::move(name));
   }
   if (error) throw Failure{SY_INVALID, "cannot read " + directory + ": " + error.message()};

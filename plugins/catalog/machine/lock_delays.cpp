@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 
 namespace switchyard::catalog {
 namespace {
@@ -59,7 +60,7 @@ bool LockDelays::keep_in(const std::string& directory, Clock::time_point now) co
 void LockDelays::take_from(const std::string& directory, Clock::time_point now) {
   std::ifstream in{file_in(directory), std::ios::binary};
   if (!in) return;
-  const std::string saved{std::istreambuf_iterator<char>{in}, {}};
+  const auto saved = (std::ostringstream{} << in.rdbuf()).str(); // which takes what a read throws
   load(std::as_bytes(std::span{saved}), now);
   std::error_code stays; // and delays the same keys once more
   std::filesystem::remove(file_in(directory), stays);
