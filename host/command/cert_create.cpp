@@ -64,14 +64,14 @@ std::string host_name() {
 /// Writes `path`.pem and `path`-key.pem, the key first: a certificate never stands there without.
 OrFailure<void>
 write_pair(const std::string& path, const Certificate& pair, Existing existing, Written& written) {
-  const std::pair<std::string, const std::string*> files[] = {
-      {path + "-key.pem", &pair.key}, {path + ".pem", &pair.certificate}};
-  for (const auto& [file, pem] : files) {
-    const auto mode = pem == &pair.key ? 0600u : 0644u;
-    const auto done = write_file(file, *pem, mode, existing);
-    if (!done) return CertificateFailure{"cannot write " + file + ": " + done.error().message()};
-    written.push_back(file);
+  const FileToWrite files[] = {
+      {path + "-key.pem", pair.key, 0600}, {path + ".pem", pair.certificate, 0644}};
+  if (const auto done = write_files(files, existing); !done) {
+    const auto& [file, error] = done.error();
+    return CertificateFailure{"cannot write " + file + ": " + error.message()};
   }
+  for (const auto& file : files)
+    written.push_back(file.path);
   return {};
 }
 

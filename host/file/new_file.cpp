@@ -10,6 +10,8 @@
 #include <fcntl.h>
 #include <string_view>
 #include <unistd.h>
+#include <utility>
+#include <vector>
 
 namespace switchyard::host {
 namespace {
@@ -64,26 +66,52 @@ bool take_rights(int descriptor, const std::string& path) {
   return fchmod(descriptor, before.st_mode & 07777U) == 0;
 }
 
+/// Puts `file` on the disk beside its path, under the name that is returned.
+boost::system::result<std::string> write_beside(const FileToWrite& file, Existing existing) {
+  auto temporary = file.path + ".XXXXXX";
+  const int descriptor = mkostemp(temporary.data(), O_CLOEXEC);
+  if (descriptor < 0) return last_error();
+
+  const bool as_before = existing == Existing::Replace && take_rights(descriptor, file.path);
+  const auto done = write_all(descriptor, file.bytes) &&
+                    (as_before || fchmod(descriptor, file.mode) == 0) && fsync(descriptor) == 0;
+  const auto error = last_error();
+  close(descriptor);
+  if (done) return temporary;
+  unlink(temporary.c_str());
+  return error;
+}
+
 } // namespace
 
 boost::system::result<void>
 write_file(const std::string& path, const std::string& bytes, mode_t mode, Existing existing) {
-  auto temporary = path + ".XXXXXX";
-  const int descriptor = mkostemp(temporary.data(), O_CLOEXEC);
-  if (descriptor < 0) return last_error();
+  const auto written = write_files(std::array{FileToWrite{path, bytes, mode}}, existing);
+  if (!written) return written.error().error;
+  return {};
+}
 
-  const bool as_before = existing == Existing::Replace && take_rights(descriptor, path);
-  auto done = write_all(descriptor, bytes) && (as_before || fchmod(descriptor, mode) == 0) &&
-              fsync(descriptor) == 0;
-  auto error = last_error();
-  close(descriptor);
-  if (done) {
-    done = publish(temporary, path, existing) && sync_directory_of(path);
-    error = last_error();
+boost::system::result<void, Unwritten>
+write_files(std::span<const FileToWrite> files, Existing existing) {
+  std::vector<std::string> made; // what a failure removes
+  const auto failed = [&made](const FileToWrite& file, boost::system::error_code error) {
+    for (const auto& name : made)
+      unlink(name.c_str());
+    return Unwritten{file.path, error};
+  };
+  for (const auto& file : files) {
+    auto temporary = write_beside(file, existing);
+    if (!temporary) return failed(file, temporary.error());
+    made.push_back(*std::move(temporary));
   }
-  if (done) return {};
-  unlink(temporary.c_str());
-  return error;
+  for (std::size_t at = 0; at < files.size(); ++at) {
+    if (!publish(made[at], files[at].path, existing)) return failed(files[at], last_error());
+    made[at] = existing == Existing::Keep ? files[at].path : std::string{};
+  }
+  for (const auto& file : files) {
+    if (!sync_directory_of(file.path)) return failed(file, last_error());
+  }
+  return {};
 }
 
 boost::system::result<void> make_durable(const std::string& path) {

@@ -4,7 +4,9 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <span>
 #include <string>
+#include <string_view>
 
 namespace switchyard::host {
 
@@ -17,6 +19,23 @@ enum class Existing : std::uint8_t { Keep, Replace };
 /// file that is to be kept.
 [[nodiscard]] boost::system::result<void>
 write_file(const std::string& path, const std::string& bytes, mode_t mode, Existing existing);
+
+struct FileToWrite {
+  std::string path;
+  std::string_view bytes;
+  mode_t mode;
+};
+
+struct Unwritten {
+  std::string path;
+  boost::system::error_code error;
+};
+
+/// As write_file() for several that belong together, in their order. None gets its name before all
+/// are on the disk, so a disk that is full replaces none; with Existing::Keep a failure leaves
+/// none.
+[[nodiscard]] boost::system::result<void, Unwritten>
+write_files(std::span<const FileToWrite> files, Existing existing);
 
 /// Has a file or a directory that is there outlast a loss of power, with its name. Fails with what
 /// the system says.

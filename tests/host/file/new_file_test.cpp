@@ -62,6 +62,26 @@ TEST_F(NewFile, KeepsOrReplacesTheOneThatIsThere) {
   EXPECT_EQ(names(), 1);
 }
 
+TEST_F(NewFile, IsNotReplacedWhenAnotherOfItsSetCannotBeWritten) {
+  ASSERT_TRUE(write_file(path(), "old", 0600, Existing::Keep));
+  const FileToWrite files[] = {{path(), "new", 0600}, {dir_ + "/none/other", "new", 0600}};
+  EXPECT_EQ(write_files(files, Existing::Replace).error().path, files[1].path);
+  EXPECT_EQ(read(), "old");
+  EXPECT_EQ(names(), 1);
+}
+
+TEST_F(NewFile, IsNotLeftWhenAnotherOfItsSetIsThere) {
+  ASSERT_TRUE(write_file(path(), "old", 0600, Existing::Keep));
+  const FileToWrite files[] = {{dir_ + "/other", "new", 0600}, {path(), "new", 0600}};
+  EXPECT_EQ(write_files(files, Existing::Keep).error().error, boost::system::errc::file_exists);
+  EXPECT_EQ(read(), "old");
+  EXPECT_EQ(names(), 1);
+
+  ASSERT_TRUE(write_files(files, Existing::Replace));
+  EXPECT_EQ(read(), "new");
+  EXPECT_EQ(names(), 2);
+}
+
 TEST_F(NewFile, SaysWhyItCannotBeWritten) {
   EXPECT_EQ(
       write_file(dir_ + "/none/file", "x", 0600, Existing::Replace).error(),
