@@ -15,6 +15,7 @@
 #include <sys/eventfd.h>
 
 #include <atomic>
+#include <cerrno>
 #include <condition_variable>
 #include <mutex>
 #include <optional>
@@ -42,8 +43,7 @@ public:
              [this](const Counted& counted) { shown_.follow(*services_, counted); },
              [this] { plugin_drained(); },
              [this](const Answer& answer) { note_health(answer); }}},
-        backoff_{around.config.limits.restart_delay},
-        wake_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)} {}
+        backoff_{around.config.limits.restart_delay} {}
 
   ~StandIn() override { end_thread(); }
 
@@ -164,7 +164,7 @@ private:
   bool active_ = false; ///< a process that ends is started again
   bool drains_ = false; ///< it was asked to, and has not said that it is done
   bool over_ = false;
-  const FileDescriptor wake_; ///< readable when there is a wish
+  FileDescriptor wake_; ///< from init on; readable when there is a wish
 };
 
 const sy_plugin& StandIn::api() const noexcept {
@@ -207,6 +207,12 @@ const sy_plugin& StandIn::api() const noexcept {
 
 sy_status StandIn::init(const sy_host* host, sy_string settings, sy_error* error) {
   services_ = &InstanceServices::of(host);
+  wake_ = FileDescriptor{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+  if (!wake_.open())
+    return fail(
+        error,
+        SY_LIMIT,
+        "its process cannot be started: " + std::generic_category().message(errno));
   limit_ = around_.config.limits.control_timeout;
   const auto& config = plugin_.coming ? *plugin_.coming : around_.config;
   IsolatedRequest request{plugin_, {settings.data, settings.size}, SY_LOG_TRACE, config};
