@@ -75,10 +75,7 @@ struct ControlServer::Client {
 
 struct ControlServer::State {
   State(net::io_context& context, SocketFile own, Dispatch answers, const ControlLimits& bounds)
-      : file{std::move(own)},
-        acceptor{context, Unix{}, file->take_socket()},
-        dispatch{std::move(answers)},
-        limits{bounds} {}
+      : file{std::move(own)}, acceptor{context}, dispatch{std::move(answers)}, limits{bounds} {}
 
   std::optional<SocketFile> file;
   Unix::acceptor acceptor;
@@ -214,6 +211,13 @@ boost::system::result<std::unique_ptr<ControlServer>, std::string> ControlServer
   auto file = SocketFile::listen(path);
   if (!file) return file.error();
   auto state = std::make_shared<State>(context, std::move(*file), std::move(dispatch), limits);
+  const int socket = state->file->take_socket();
+  boost::system::error_code unwatched;
+  state->acceptor.assign(Unix{}, socket, unwatched);
+  if (unwatched) {
+    ::close(socket);
+    return "cannot listen on " + path + ": " + unwatched.message();
+  }
   State::accept(state);
   return std::unique_ptr<ControlServer>{new ControlServer{std::move(state)}};
 }

@@ -51,13 +51,22 @@ int open_socket(const net::ip::tcp::endpoint& address) {
 
 } // namespace
 
-Acceptor::Acceptor(Loop& loop, int socket, Queued queued)
-    : socket_{loop.executor(), socket},
-      queued_{queued},
-      spare_{open_spare()},
-      pause_{loop.executor()} {
-  auto size = static_cast<socklen_t>(local_endpoint_.capacity());
-  if (::getsockname(socket, local_endpoint_.data(), &size) == 0) local_endpoint_.resize(size);
+Acceptor::Acceptor(Loop& loop, Queued queued)
+    : socket_{loop.executor()}, queued_{queued}, spare_{open_spare()}, pause_{loop.executor()} {}
+
+boost::system::result<std::unique_ptr<Acceptor>>
+Acceptor::make(Loop& loop, int socket, Queued queued) {
+  std::unique_ptr<Acceptor> made{new Acceptor{loop, queued}};
+  boost::system::error_code unwatched; // epoll_ctl(2): fs.epoll.max_user_watches, or memory
+  made->socket_.assign(socket, unwatched);
+  if (unwatched) {
+    ::close(socket);
+    return unwatched;
+  }
+  auto& local = made->local_endpoint_;
+  auto size = static_cast<socklen_t>(local.capacity());
+  if (::getsockname(socket, local.data(), &size) == 0) local.resize(size);
+  return made;
 }
 
 Acceptor::~Acceptor() {
@@ -102,14 +111,14 @@ Acceptor::bind(Loop& loop, const net::ip::tcp::endpoint& address) {
     ::close(socket);
     return error;
   }
-  return std::unique_ptr<Acceptor>{new Acceptor{loop, socket, Queued::Ours}};
+  return make(loop, socket, Queued::Ours);
 }
 
 boost::system::result<std::unique_ptr<Acceptor>> Acceptor::share(Loop& loop, int socket) {
   const int duplicate = ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
   if (duplicate < 0) return last_error();
   set_tcp_options(duplicate);
-  return std::unique_ptr<Acceptor>{new Acceptor{loop, duplicate, Queued::Shared}};
+  return make(loop, duplicate, Queued::Shared);
 }
 
 void Acceptor::start(OnAccept on_accept, OnShortage on_shortage) {

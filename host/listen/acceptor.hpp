@@ -76,7 +76,11 @@ private:
 
   enum class Queued : std::uint8_t { Ours, Shared };
 
-  Acceptor(Loop& loop, int socket, Queued queued);
+  Acceptor(Loop& loop, Queued queued);
+
+  /// Takes `socket`, also when it fails.
+  static boost::system::result<std::unique_ptr<Acceptor>>
+  make(Loop& loop, int socket, Queued queued);
 
   enum class Queue : std::uint8_t { Empty, More, Starved };
 

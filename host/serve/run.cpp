@@ -439,27 +439,34 @@ int run(const Config& config, const Complain& complain) {
     complain({inherited.error()});
     return EXIT_FAILURE;
   }
-  Server server{config, log, *std::move(inherited)};
-  Control control{server, log};
+  std::optional<Server> server;
+  std::optional<Control> control;
+  try {
+    control.emplace(server.emplace(config, log, *std::move(inherited)), log);
+  } catch (const std::runtime_error& refused) { // the standard's system_error, and Boost's
+    complain(
+        {std::string{"no descriptors for the loops (LimitNOFILE, ulimit -n): "} + refused.what()});
+    return EXIT_FAILURE;
+  }
   // The socket first: of two servers with one data directory the second is not to take a single
   // connection. Whoever asks meanwhile gets the answer once the start is over.
   std::vector<std::string> problems;
-  if (auto problem = control.listen()) {
+  if (auto problem = control->listen()) {
     problems.push_back(std::move(*problem));
-  } else if (auto unusable = control.recall(server.config())) {
+  } else if (auto unusable = control->recall(server->config())) {
     problems.push_back(std::move(*unusable));
   } else {
-    problems = control.start();
+    problems = control->start();
   }
   const int code = problems.empty() ? EXIT_SUCCESS : EXIT_FAILURE;
   if (problems.empty()) {
     log.component("listen")->info("ready");
     tell_supervisor("READY=1");
-    control.run();
+    control->run();
   } else {
     complain(problems);
   }
-  const auto end = server.finish();
+  const auto end = server->finish();
   take_no_more_signals();
   if (problems.empty()) log.component("listen")->info("stopped");
   if (end == Server::End::CodeLeft) {
