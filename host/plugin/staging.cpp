@@ -8,6 +8,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -65,8 +66,8 @@ std::optional<Refusal> judge_directory(const PluginSource& source, int file) {
     return refuse(DirectoryWritable, source.plugin, {directory.native(), octal(found.st_mode)});
   }
   const auto named = fs::canonical(fs::absolute(source.path, ec).parent_path(), ec);
-  if (ec || directory != named)
-    return refuse(LinkOutside, source.plugin, {source.path, opened.native()});
+  if (ec) return refuse(FileUnreadable, source.plugin, {source.path, ec.message()});
+  if (directory != named) return refuse(LinkOutside, source.plugin, {source.path, opened.native()});
   return std::nullopt;
 }
 
@@ -402,12 +403,19 @@ std::string refusal_of(const PluginSource& library, const PluginConfig& plugin) 
 std::optional<std::string> sha256_if_trusted(
     const std::string& path, const PluginConfig& plugin, const std::vector<HashedFile>& likely) {
   const PluginSource library{plugin.name, path, {}};
-  if (!open_library(library)) return std::nullopt;
+  const auto as_it_was = [&]() -> std::optional<std::string> {
+    const auto copy = std::ranges::find(likely, path, &HashedFile::source);
+    if (copy == likely.end() || ::access(path.c_str(), R_OK) != 0) return std::nullopt;
+    return copy->sha256;
+  };
+  if (const auto file = open_library(library); !file)
+    return file.error().code == FileUnreadable ? as_it_was() : std::nullopt;
+  const auto same = std::ranges::find_if(
+      likely, [&](const HashedFile& known) { return same_bytes(path, known.path); });
+  auto sha256 = same != likely.end() ? same->sha256 : sha256_of(path);
+  if (!sha256) return as_it_was();
   if (!plugin.trusted_keys.empty() && !refusal_of(library, plugin).empty()) return std::nullopt;
-  for (const auto& known : likely) {
-    if (same_bytes(path, known.path)) return known.sha256;
-  }
-  return sha256_of(path);
+  return sha256;
 }
 
 OrRefusal<StagedFile> StagingDirectory::stage(const PluginSource& source) {

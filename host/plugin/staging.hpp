@@ -106,10 +106,13 @@ struct PluginSource {
 struct HashedFile {
   std::string path;
   std::string sha256;
+  std::string source = {}; ///< path of the file that it is a copy of
 };
 
 /// As sha256_of(); nothing, too, when a start would not take it from there as `plugin`, for where
 /// it is or for its signature. It is compared with the `likely` ones first, which is much faster.
+/// One that may be read and cannot be, as for want of descriptors, is taken for its first copy
+/// there.
 [[nodiscard]] std::optional<std::string> sha256_if_trusted(
     const std::string& path,
     const PluginConfig& plugin,

@@ -52,7 +52,8 @@ std::string configured_sha256(
   plugin.swapped.clear();
   std::vector<HashedFile> likely;
   for (const auto* generation : loaded) {
-    if (generation != nullptr) likely.push_back({generation->staged(), generation->sha256()});
+    if (generation != nullptr)
+      likely.push_back({generation->staged(), generation->sha256(), generation->library()});
   }
   return sha256_if_trusted(source_of(host, plugin), plugin, likely).value_or("");
 }
