@@ -277,7 +277,9 @@ constexpr std::array kSentences{
         "them first"},
     Sentence{PauseTooLong, "nobody served for {} while it was handed over, and swap.pause is {}"},
     Sentence{
-        NotGoneOn, "generation {} cannot go on, either: {}: restart the server; before that: {}"},
+        NotGoneOn,
+        "generation {} cannot go on, either: {}: mend that and swap again, or restart the server; "
+        "before that: {}"},
     Sentence{LoopStuck, "cannot begin to serve: {}"},
     Sentence{SwapStuckLoop, "is not swapped, for {}; unless that goes on, restart the server"},
     Sentence{NotWell, "generation {} was not well {} after {}: {}"},

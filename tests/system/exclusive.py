@@ -208,7 +208,7 @@ class Exclusive(unittest.TestCase):
             callers = Callers(lambda: ask(server.address), CLIENTS, PAUSE)
             said = self.swap(server, "slow_in_take_over", expected=1)
             self.assertEqual(callers.end(), [], "who has waited is not left to wait on")
-            self.assertRegex(said, r"generation 1 cannot go on, either: .*the disk is full: restart the server; before that: .*swap.pause is 1 s")
+            self.assertRegex(said, r"generation 1 cannot go on, either: .*the disk is full: mend that and swap again, or restart the server; before that: .*swap.pause is 1 s")
             self.assertEqual(ask(server.address), b"", "nobody has the tag")
             self.assertEqual((server.status()["ready"], server.metrics()["switchyard_host_plugins_unwell"]), (False, 1))
             self.swap(server, "good")
