@@ -86,6 +86,7 @@ struct FakeServices {
 
   static sy_status
   spawn(const sy_host* host, sy_string, sy_callback run, void* context, sy_thread** thread) {
+    if (of(host).threads >= of(host).threads_max) return SY_LIMIT;
     ++of(host).threads;
     *thread = new sy_thread{std::thread{[run, context] { run(context); }}};
     return SY_OK;

@@ -56,6 +56,9 @@ public:
   /// Begins nothing more for the plugin, as a host that has stopped it or given it up.
   std::atomic<bool> stopped = false;
 
+  /// Threads at a time; more are refused.
+  std::atomic<int> threads_max = 1'000;
+
   // What a plugin has not given back.
   std::atomic<int> connections = 0;
   std::atomic<int> timers = 0;

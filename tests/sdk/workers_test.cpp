@@ -19,5 +19,19 @@ TEST(Workers, TakeTasksFromTheirStartAndEndWithTheirOwner) {
   ran.get_future().wait();
 }
 
+TEST(Workers, StartAllOrNone) {
+  peer::FakeHost host;
+  Workers workers;
+  for (const int given : {0, 1}) {
+    host.threads_max = given;
+    EXPECT_THROW(workers.start(Host{host.get()}, "worker", 2), Failure);
+    EXPECT_EQ(host.threads, 0);
+    EXPECT_FALSE(workers.post([] { ADD_FAILURE() << "without threads"; }));
+  }
+  host.threads_max = 2;
+  workers.start(Host{host.get()}, "worker", 2);
+  EXPECT_EQ(host.threads, 2);
+}
+
 } // namespace
 } // namespace switchyard

@@ -34,14 +34,16 @@ public:
   /// As drop(): an init that fails has no stop.
   ~Workers() { drop(); }
 
-  /// Starts `threads` threads of that name, unless there are some. Throws Failure. [control]
+  /// Starts `threads` threads of that name, unless there are some. Throws Failure, and then has
+  /// none. [control]
   void start(const Host& host, std::string_view name, std::size_t threads) {
-    {
-      const std::lock_guard lock{mutex_};
-      if (!std::exchange(ended_, false)) return;
-    }
+    std::vector<Thread> started; // if one fails, the others end once the lock is free
+    const std::lock_guard lock{mutex_};
+    if (!ended_) return;
     for (std::size_t count = 0; count < threads; ++count)
-      threads_.emplace_back(host, name, [this, host] { run(host); });
+      started.emplace_back(host, name, [this, host] { run(host); });
+    threads_ = std::move(started);
+    ended_ = false;
   }
 
   /// Does what waits, whatever its time, and returns when that has ended. [control]
