@@ -2,7 +2,9 @@
 """The catalog's gRPC services for Debian's python3-grpcio, with messages made of the schemas: data planes and agents ask."""
 
 import contextlib
+import os
 import pathlib
+import queue
 import sys
 import tempfile
 import unittest
@@ -19,7 +21,8 @@ from callers import Callers
 from consul import free_ports
 from grpc_calls import tagged, text
 from grpc_messages import messages
-from server import Server, command
+from process import Process
+from server import BINARY, Server, command
 from speaker import Inside, Speaker, pack
 
 STEP = 60  # seconds any answer may take
@@ -161,6 +164,44 @@ class Services(unittest.TestCase):
             command("plugin", "swap", plugin, "--socket", self.server.socket)
         self.assertEqual(names.end(), [])
         self.assertGreater(names.calls, 0)
+
+    def test_only_so_many_names_wait_in_a_swap(self):
+        waiting, dns = 512, "hashicorp.consul.dns"
+        scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-grpc-")))
+        [port] = free_ports("127.0.0.1", 1)
+        founder = {"node": "s1", "address": f"127.0.0.1:{port}"}
+        plugins = stage.Ours.plugins(founder, [founder], scratch) | {"grpc": {"library": "grpc.so"}}
+        server = self.enterContext(Server(
+            env=os.environ | {"LD_PRELOAD": os.environ["INTEROP_STILL_DISK"]}, swap={"pause": "60s"}, limits={"control_timeout": "60s"}, plugins=plugins,
+            listeners=[{"name": "server", "address": founder["address"]}, {"name": "external", "address": "127.0.0.1:0", "protocol": "grpc.external"}],
+        ))  # fmt: skip
+        with contextlib.closing(Speaker(server.address)) as speaker:
+            speaker.ask("Catalog.Register", CHANGE | {"Node": "n1", "Address": "10.0.0.1"})
+        channel = self.enterContext(grpc.insecure_channel(text(server.addresses["external"])))
+        query = channel.unary_unary(f"/{dns}.DNSService/Query", response_deserializer=message(f"{dns}.QueryResponse").FromString)
+        asked = message(f"{dns}.QueryRequest")(msg=dns_query.query(7, "n1.node.consul", dns_query.A), protocol=2).SerializeToString()
+        answered = queue.SimpleQueue()
+
+        def ask():
+            query.future(asked, timeout=STEP).add_done_callback(answered.put)
+
+        def next_code():
+            return dns_query.reply(7, answered.get().result().msg).code
+
+        [state] = pathlib.Path(plugins["catalog"]["config"]["data_dir"]).glob("state-*")
+        os.mkfifo(state / "still")  # the old version closes its state until that is opened
+        swap = Process([BINARY, "plugin", "swap", "catalog", "--socket", server.socket])
+        self.addCleanup(swap.kill)
+        for _ in range(waiting + 1):
+            ask()
+        while (code := next_code()) == 0:
+            self.assertIsNone(swap.child.poll(), swap.log)
+            ask()
+        self.assertEqual(code, 2, "SERVFAIL for the one too many")
+        with open(state / "still", "r+b", buffering=0):
+            (state / "still").unlink()
+            self.assertEqual([next_code() for _ in range(waiting)], [0] * waiting)
+        self.assertEqual(swap.wait(), 0, swap.log)
 
     def test_what_a_swap_passes_on_is_checked_again(self):
         self.register()
