@@ -86,10 +86,10 @@ static sy_status start(sy_instance* self, sy_error* error) {
 #endif
 }
 
-/* What the file says; 0 when it says nothing. */
-static uint64_t read_count(int file) {
-  uint64_t count = 0;
-  return pread(file, &count, sizeof count, 0) == (ssize_t)sizeof count ? count : 0;
+/* What the file says, which is 0 while it is empty. False: it cannot be read. */
+static int read_count(int file, uint64_t* count) {
+  *count = 0;
+  return pread(file, count, sizeof *count, 0) >= 0;
 }
 
 static void go_on(sy_instance* self, uint64_t count) {
@@ -100,6 +100,7 @@ static void go_on(sy_instance* self, uint64_t count) {
 }
 
 static sy_status activate(sy_instance* self, sy_error* error) {
+  uint64_t count = 0;
 #if defined(NEVER_GOES_ON)
   if (self->quiesced) return failure(error, "the disk is full");
 #endif
@@ -107,7 +108,8 @@ static sy_status activate(sy_instance* self, sy_error* error) {
   if (self->file < 0) return failure(error, "the file cannot be opened");
   if (flock(self->file, LOCK_EX | LOCK_NB) != 0)
     return failure(error, "another instance has the file");
-  go_on(self, read_count(self->file));
+  if (!read_count(self->file, &count)) return failure(error, "the file cannot be read");
+  go_on(self, count);
   return SY_OK;
 }
 
@@ -226,6 +228,7 @@ static sy_status quiesce(sy_instance* self, const sy_state_sink* sink, sy_error*
 
 static sy_status take_over(sy_instance* self, const sy_state* state, sy_error* error) {
   struct handed handed;
+  uint64_t count = 0;
 #if defined(FAIL_IN_TAKE_OVER)
   (void)self, (void)state, (void)handed;
   return failure(error, "the term is smaller");
@@ -243,7 +246,8 @@ static sy_status take_over(sy_instance* self, const sy_state* state, sy_error* e
   memcpy(&handed, state->data.data, sizeof handed);
   if (self->file < 0) self->file = fcntl(state->descriptors[0], F_DUPFD_CLOEXEC, 0);
   if (flock(self->file, LOCK_EX | LOCK_NB) != 0) return failure(error, "the lock was lost");
-  if (read_count(self->file) != handed.count) return failure(error, "the counter is another");
+  if (!read_count(self->file, &count) || count != handed.count)
+    return failure(error, "the counter is another");
   self->taken_over = 1;
   go_on(self, handed.count);
   return SY_OK;
