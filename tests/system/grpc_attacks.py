@@ -316,7 +316,8 @@ class Scattered(Attack):
         client.send_data(3, b"\0" + MIB.to_bytes(4, "big"))
         with contextlib.suppress(Closed):
             for _ in range(256 * MIB // 16_000):
-                client.send_data(1, bytes(16_000))
+                # Short of memory, gRPC offers a smaller window than that, and more only when it is used up.
+                client.send_data(1, bytes(min(16_000, client.window) or 1))
                 client.send_data(3, b"x")
         self.assertTrue(settles(lambda: self.count("calls") == 0), "its call goes on")
         self.witness = Witness(self.server.addresses["grpc"])
