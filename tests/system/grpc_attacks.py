@@ -320,6 +320,7 @@ class Scattered(Attack):
                 client.send_data(1, bytes(min(16_000, client.window) or 1))
                 client.send_data(3, b"x")
         self.assertTrue(settles(lambda: self.count("calls") == 0), "its call goes on")
+        self.assertEqual(self.server.status()["connections"]["closed"]["timed_out"], 0, "it went on until a ping was not answered")
         self.witness = Witness(self.server.addresses["grpc"])
         self.addCleanup(self.witness.kill)
         self.account()
