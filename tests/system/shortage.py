@@ -16,6 +16,7 @@ import tempfile
 import unittest
 
 import wire
+from callers import pings
 from exclusive import ask
 from process import START, Process, settles
 from server import BINARY, PLUGINS, SOAK, Server, command, configuration
@@ -55,9 +56,8 @@ class Plan:
         return self.shared[self.SAID :].rstrip(b"\0").decode()
 
 
-def pings(server):
-    with wire.dial(server.address) as connection:
-        wire.ping(connection, 1, bytes([wire.RPC]))
+def answers(server):
+    pings(server.address)()
 
 
 def versions(server):
@@ -130,7 +130,7 @@ class Shortage(unittest.TestCase):
         self.is_whole_or_nothing(server, lambda state: ["plugin", "swap", name, files[state]], serves)
 
     def test_in_a_swap(self):
-        self.swaps("netrpc", PLUGINS / "netrpc.so", pings)
+        self.swaps("netrpc", PLUGINS / "netrpc.so", answers)
 
     def test_in_a_swap_of_an_isolated_plugin(self):
         def greets(server):
@@ -165,7 +165,7 @@ class Shortage(unittest.TestCase):
             server.file.write_text(configuration(server.file.parent, swap=NO_WINDOW, **states[state]))
             return ["reload"]
 
-        self.is_whole_or_nothing(server, reload, pings)
+        self.is_whole_or_nothing(server, reload, answers)
 
     def test_in_a_start(self):
         file = self.directory / "plugins.toml"
