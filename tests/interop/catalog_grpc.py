@@ -186,7 +186,7 @@ class Services(unittest.TestCase):
             query.future(asked, timeout=STEP).add_done_callback(answered.put)
 
         def next_code():
-            return dns_query.reply(7, answered.get().result().msg).code
+            return dns_query.reply(7, answered.get(timeout=2 * STEP).result().msg).code
 
         [state] = pathlib.Path(plugins["catalog"]["config"]["data_dir"]).glob("state-*")
         os.mkfifo(state / "still")  # the old version closes its state until that is opened
