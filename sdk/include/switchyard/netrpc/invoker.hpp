@@ -28,7 +28,7 @@ public:
 
   explicit NetrpcInvoker(const Host& host) : host_{host}, handle_{host, SY_NETRPC_ENDPOINTS} {}
 
-  /// `method` is "Service.Method", `body` one msgpack object. `done` is told only with SY_OK.
+  /// `method` is "Service.Method", `body` one msgpack object. Unless SY_OK, `done` is not told.
   /// SY_NOT_FOUND: nobody answers that; SY_CANCELLED: netrpc drains; SY_REVOKED: there is none.
   [[nodiscard]] sy_status
   invoke(std::string_view method, std::span<const std::byte> body, Done done) const {
