@@ -225,6 +225,12 @@ private:
     std::optional<CallId> call{};             ///< whose state it is, unless a leader's
   };
 
+  /// A snapshot that is taken here.
+  struct Captured {
+    SnapshotMeta meta;
+    std::uint64_t last_command; ///< in it: a state machine never hears of the entries behind that
+  };
+
   /// What a turn leaves to be done without the lock.
   struct Effects {
     std::vector<Finished> finished;
@@ -335,7 +341,7 @@ private:
   [[nodiscard]] bool snapshot_is_unreadable() const;
   [[nodiscard]] bool can_mend_snapshot() const;
   void snapshot_taken(
-      const SnapshotMeta& meta, std::shared_ptr<const SnapshotFile> file, const std::string& error);
+      const Captured& captured, std::shared_ptr<const SnapshotFile> file, const std::string& error);
   void announce_saved();
 
   const Host host_;
@@ -412,10 +418,10 @@ private:
   std::optional<SnapshotMeta> unreadable_; ///< as cannot_read() was last told
   bool mend_untried_ = false;              ///< no snapshot has been begun for that
   bool taking_snapshot_ = false;
-  std::uint64_t snapshot_tried_ = 0;        ///< not again before so many more are applied
-  std::vector<CallId> snapshot_calls_;      ///< that wait for a capture
-  std::vector<CallId> captured_for_;        ///< that wait for the snapshot which is being written
-  std::optional<SnapshotMeta> unannounced_; ///< durable, but the state machine is not so far
+  std::uint64_t snapshot_tried_ = 0;    ///< not again before so many more are applied
+  std::vector<CallId> snapshot_calls_;  ///< that wait for a capture
+  std::vector<CallId> captured_for_;    ///< that wait for the snapshot which is being written
+  std::optional<Captured> unannounced_; ///< durable, but the state machine is not so far
   std::uint64_t machine_durable_ = 0;
   std::atomic<bool> cancelled_ = false;
 

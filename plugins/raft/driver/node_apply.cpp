@@ -413,11 +413,13 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   snapshot_tried_ = applied_;
   lock.unlock();
   std::string error;
+  const Captured captured{*point, machine->applied().value_or(point->index)};
   std::shared_ptr<Machine::View> view = machine->capture(error);
   if (view == nullptr) {
-    snapshot_taken(*point, nullptr, error);
+    snapshot_taken(captured, nullptr, error);
   } else {
-    snapshots_.post([this, machine, view = std::move(view), meta = *point]() mutable {
+    snapshots_.post([this, machine, view = std::move(view), captured]() mutable {
+      const auto& meta = captured.meta;
       std::string why;
       auto written = SY_OK;
       std::shared_ptr<const SnapshotFile> file;
@@ -440,7 +442,7 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
         static_cast<void>(disk_->remove(snapshot_name(meta, SnapshotOrigin::Taken)));
       }
       if (written == SY_REVOKED) why.clear();
-      snapshot_taken(meta, std::move(file), why);
+      snapshot_taken(captured, std::move(file), why);
     });
   }
   lock.lock();
@@ -456,7 +458,8 @@ void Node::refuse_snapshot_calls(std::unique_lock<std::mutex>& lock) {
 
 /// Without a file `error` says why; empty: the state machine leaves, and the next one is asked.
 void Node::snapshot_taken(
-    const SnapshotMeta& meta, std::shared_ptr<const SnapshotFile> file, const std::string& error) {
+    const Captured& captured, std::shared_ptr<const SnapshotFile> file, const std::string& error) {
+  const auto& meta = captured.meta;
   Effects effects;
   {
     const std::lock_guard lock{mutex_};
@@ -478,7 +481,7 @@ void Node::snapshot_taken(
       auto outdated = file;
       if (!snapshot_ || snapshot_->meta().index < meta.index) {
         outdated = std::exchange(snapshot_, file);
-        unannounced_ = meta;
+        unannounced_ = captured;
         announce_saved();
       }
       if (outdated) {
@@ -493,15 +496,16 @@ void Node::snapshot_taken(
   after_turn(effects);
 }
 
-/// The log is cut no further than to where the state machine would begin after a crash. But
-/// one that others cannot be sent does not wait: the next command may never come.
+/// No command is cut from the log that the state machine would lack after a crash. But a snapshot
+/// that others cannot be sent does not wait: the next command may never come.
 void Node::announce_saved() {
   if (!unannounced_) return;
-  const auto behind = machine_ && machine_->persistent() && machine_durable_ < unannounced_->index;
+  const auto behind =
+      machine_ && machine_->persistent() && machine_durable_ < unannounced_->last_command;
   if (behind && !(known_snapshot_ && unreadable_ == known_snapshot_->meta())) return;
   // To close the last descriptor of a removed file frees its blocks, which takes time.
   files_.post([old = std::exchange(known_snapshot_, snapshot_)] {});
-  core_->snapshot_saved(*std::exchange(unannounced_, {}), now());
+  core_->snapshot_saved(std::exchange(unannounced_, {})->meta, now());
 }
 
 } // namespace switchyard::raft

@@ -376,7 +376,21 @@ TEST_F(RaftTrouble, HasTheSnapshotThatItSendsUntilTheNextOneIsSent) {
   EXPECT_EQ(node->snapshot_of(first), nullptr);
 }
 
-/// The next one ends with an entry that is no command, of which no state machine says durable().
+/// No state machine says durable() of an entry that is no command.
+TEST_F(RaftTrouble, WaitsForNoMoreThanTheLastCommandOfASnapshot) {
+  one.persistent = true;
+  lead_with_one();
+  EXPECT_TRUE(adds_nonvoter("s3"));
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  const auto taken = snapshot_on_disk()->meta();
+  const auto last_command = one.restored().second;
+  ASSERT_GT(taken.index, last_command);
+  node->durable(last_command - 1);
+  EXPECT_EQ(node->snapshot_of(taken), nullptr);
+  node->durable(last_command);
+  EXPECT_NE(node->snapshot_of(taken), nullptr);
+}
+
 TEST_F(RaftTrouble, WaitsForNoStateMachineWhenTheSnapshotThatItSendsIsDamaged) {
   one.persistent = true;
   lead_with_one();
