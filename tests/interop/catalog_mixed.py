@@ -4,6 +4,7 @@
 They let ours in, and it follows: its state is theirs record by record, its stale answers field by field. Then it leads them."""
 
 import collections
+import json
 import pathlib
 import runpy
 import signal
@@ -240,7 +241,7 @@ class Mixed(unittest.TestCase):
     def another_joins(self):
         """A real server, which gets the state as a snapshot of ours: the log begins behind it, once the state is on disk."""
         self.ask_ours("cluster", "snapshot")
-        self.ask_ours("plugin", "swap", "catalog")
+        until(lambda: json.loads(self.ask_ours("cluster", "peers", "--json"))["log"]["first"] > 1, "the log is cut")
         joins = self.start("s4")
         self.ask_ours("cluster", "add", joins.id, "{}:{}".format(*joins.process.address))
         joins.process.wait_for_line("(?i)installed remote snapshot")
@@ -248,7 +249,7 @@ class Mixed(unittest.TestCase):
         self.write(self.theirs[0])  # before there is something to apply the others give no archive
 
     def ask_ours(self, *words):
-        command(*words, "--socket", self.ours.process.socket)
+        return command(*words, "--socket", self.ours.process.socket)
 
     def test_ours_follows_leads_and_hands_back(self):
         self.write(self.theirs[0])

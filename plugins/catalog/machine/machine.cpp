@@ -132,7 +132,10 @@ void Machine::rehearse(
 
 std::function<void(Machine::Sink)> Machine::capture() {
   flushed_ = applied();
-  store()->flush(); // raft cuts its log no further than the state is durable
+  // Raft cuts its log no further than the state is durable. What it was told before a swap of
+  // either it has forgotten, and there may be nothing to flush.
+  raft_.durable(store()->durable());
+  store()->flush();
   return [this, state = snapshot()](const Sink& sink) {
     write_image(*state, [&](std::span<const std::byte> piece) {
       throw_if_leaving();

@@ -10,6 +10,7 @@
 #include <rocksdb/table.h>
 
 #include <array>
+#include <atomic>
 #include <cstdarg>
 #include <cstdio>
 #include <deque>
@@ -229,6 +230,9 @@ class Store::Flushes final : public rocksdb::EventListener {
 public:
   explicit Flushes(Durable durable) : durable_{std::move(durable)} {}
 
+  /// What is there at the start has survived. Before anything is written.
+  void found(std::uint64_t index) noexcept { reached_ = index; }
+
   /// Everything up to `index` has been written before sequence number `sequence`.
   void committed(std::uint64_t sequence, std::uint64_t index) {
     const std::lock_guard lock{mutex_};
@@ -245,7 +249,22 @@ public:
         waiting_.pop_front();
       }
     }
-    if (index != 0) durable_(index);
+    reached(index);
+  }
+
+  void reached(std::uint64_t index) {
+    const std::lock_guard lock{telling_};
+    if (index <= reached_) return;
+    reached_ = index;
+    if (durable_) durable_(index);
+  }
+
+  [[nodiscard]] std::uint64_t reached() const noexcept { return reached_; }
+
+  /// Nobody is told any more once this has returned: RocksDB goes on for the last reader.
+  void fall_silent() {
+    const std::lock_guard lock{telling_};
+    durable_ = nullptr;
   }
 
 private:
@@ -260,7 +279,9 @@ private:
     waiting_ = std::move(kept);
   }
 
-  const Durable durable_;
+  std::mutex telling_;
+  Durable durable_;
+  std::atomic<std::uint64_t> reached_ = 0;
   std::mutex mutex_;
   std::deque<std::pair<std::uint64_t, std::uint64_t>> waiting_; ///< sequence number, index
 };
@@ -282,6 +303,7 @@ Store::Store(const std::string& directory, Durable durable, Complain complain)
   const bool any = database_->found(database_->rocks->Get({}, slice(kApplied), &record));
   written_ = any ? decode_index(record) : 0;
   latest_ = std::make_shared<Snapshot>(database_, written_);
+  flushes_->found(written_);
 }
 
 Store::~Store() {
@@ -289,6 +311,7 @@ Store::~Store() {
     flush_and_wait();
   } catch (const std::exception&) { // raft's log has it still
   }
+  flushes_->fall_silent();
 }
 
 std::shared_ptr<const Snapshot> Store::snapshot() const {
@@ -298,6 +321,10 @@ std::shared_ptr<const Snapshot> Store::snapshot() const {
 
 std::uint64_t Store::applied() const {
   return snapshot()->index();
+}
+
+std::uint64_t Store::durable() const {
+  return flushes_->reached();
 }
 
 std::vector<std::string> Store::commit(Changes& changes, std::uint64_t index) {
@@ -342,6 +369,7 @@ void Store::flush(bool wait) {
   options.wait = wait;
   options.allow_write_stall = true;
   throw_unless_ok(database_->rocks->Flush(options), "the state cannot be made durable");
+  if (wait) flushes_->reached(written_); // RocksDB says so later, and not at all while it closes
 }
 
 } // namespace switchyard::catalog

@@ -97,7 +97,8 @@ private:
 /// nothing. Changes and flushes come from one thread; everything else: any thread.
 class Store {
 public:
-  /// Told when what was committed up to `index` survives a crash. On a thread of RocksDB; quick.
+  /// Told when what was committed up to `index` survives a crash. On a thread of RocksDB, or on the
+  /// one that waits for a flush; quick. Never after the store has gone.
   using Durable = std::function<void(std::uint64_t index)>;
 
   /// Told the errors that RocksDB logs, also of what it does on its own. Any thread; never throws.
@@ -117,6 +118,9 @@ public:
 
   /// Index of the last command that is in the state. 0: none.
   [[nodiscard]] std::uint64_t applied() const;
+
+  /// Index of the last command that survives a crash. 0: none.
+  [[nodiscard]] std::uint64_t durable() const;
 
   /// As Database::damage().
   [[nodiscard]] std::string damage() const { return database_->damage(); }

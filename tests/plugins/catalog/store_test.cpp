@@ -207,8 +207,10 @@ TEST(Store, TellsWhatIsDurableAndHasItAgain) {
   EXPECT_EQ(durable, 5U);
   store.apply(6, [](Transaction& transaction) { transaction.erase("ka"); });
   EXPECT_EQ(durable, 5U);
+  EXPECT_EQ(store->durable(), 5U);
   store.reopen();
   EXPECT_EQ(durable, 6U);
+  EXPECT_EQ(store->durable(), 6U);
   EXPECT_EQ(store->applied(), 6U);
   EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"kb"});
 }

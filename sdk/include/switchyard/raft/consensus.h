@@ -86,9 +86,9 @@ typedef struct sy_raft_machine {
   uint32_t flags;
   void* context;
 
-  /* The last entry that is in the state now. Asked whenever the provider is another one or this
-   * state machine is, and apply goes on behind it. 0: none, and what a snapshot holds comes through
-   * restore, the rest through apply. */
+  /* The last entry that is in the state now. Asked before a capture, and whenever the provider is
+   * another one or this state machine is: apply goes on behind it. 0: none, and what a snapshot
+   * holds comes through restore, the rest through apply. */
   uint64_t (*applied)(void* context);
 
   /* Applies `count` committed commands, in the order of their indexes, which may have gaps. Must do
@@ -223,8 +223,8 @@ typedef struct sy_raft_consensus {
    * no state machine is registered. [any thread] */
   sy_status (*snapshot)(void* provider, uint64_t timeout, sy_raft_done done, void* context);
 
-  /* A persistent state machine says up to where its state survives a crash: the log is kept from
-   * there on, unless a damaged snapshot is replaced. Never falls. [any thread] */
+  /* A persistent state machine says up to where its state survives a crash, also in capture: later
+   * commands stay in the log, unless a damaged snapshot is replaced. Never falls. [any thread] */
   void (*durable)(void* provider, uint64_t index);
 
   /* Calls `tell` once, inside. SY_AGAIN, and no call, before the provider is active. [any thread]
