@@ -54,7 +54,8 @@ Time Core::next_deadline() const noexcept {
   auto next = lease_due_;
   if (transfer_) next = std::min(next, transfer_->deadline);
   for (const auto& [id, peer] : peers_) {
-    if (peer.heartbeats_in_flight == 0) next = std::min(next, peer.heartbeat_due);
+    if (peer.heartbeats_in_flight == 0 && !is_to_stand(id, peer))
+      next = std::min(next, peer.heartbeat_due);
     if (peer.in_flight > 0) continue;
     const bool news = peer.next <= seen_index_;
     next = std::min(next, news ? peer.retry_at : std::max(peer.append_due, peer.retry_at));

@@ -294,6 +294,7 @@ private:
 
   // transfer.cpp
   [[nodiscard]] std::string successor(Time now) const;
+  [[nodiscard]] bool is_to_stand(std::string_view server, const Progress& peer) const noexcept;
   void advance_transfer(Time now);
 
   // core.cpp

@@ -78,7 +78,7 @@ void Core::heartbeats(Time now) {
     const bool due = peer.heartbeats_in_flight == 0 && now >= peer.heartbeat_due;
     const bool asked = peer.heartbeat_round < round_ && peer.heartbeat_failures == 0 &&
                        peer.heartbeats_in_flight < kHeartbeatsInFlightMax;
-    if (!due && !asked) continue;
+    if ((!due && !asked) || is_to_stand(id, peer)) continue;
     ++peer.heartbeats_in_flight;
     peer.heartbeat_round = round_;
     peer.heartbeat_due = now + spread(settings_.heartbeat_timeout / 10);

@@ -33,7 +33,13 @@ void Core::transfer(CallId call, std::string_view server, Time now) {
   advance_transfer(now);
 }
 
-/// The target has to have everything, or it could not be elected.
+/// The target of a transfer, once it has everything: else it could not be elected. It gets no
+/// heartbeat then. hashicorp/raft takes those on a thread of their own, and one that comes while it
+/// writes its new term makes it a follower again. Source: net_transport.go, handleCommand.
+bool Core::is_to_stand(std::string_view server, const Progress& peer) const noexcept {
+  return transfer_ && transfer_->target == server && peer.match >= log_.last_index();
+}
+
 void Core::advance_transfer(Time now) {
   if (role_ != Role::Leader || !transfer_) return;
   if (now >= transfer_->deadline) {
@@ -41,9 +47,9 @@ void Core::advance_transfer(Time now) {
     return;
   }
   const auto target = peers_.find(transfer_->target);
-  if (transfer_->asked || target == peers_.end() || target->second.match < log_.last_index()) {
+  if (transfer_->asked || target == peers_.end()) return;
+  if (!is_to_stand(target->first, target->second) || target->second.heartbeats_in_flight > 0)
     return;
-  }
   transfer_->asked = true;
   const raftwire::TimeoutNowRequest message{header()};
   send(

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
+
 namespace switchyard::raft {
 namespace {
 
@@ -163,55 +165,116 @@ TEST_F(RaftCore, RestsAfterARestoreThoughARemovedServerIsBehind) {
   EXPECT_GT(core.next_deadline(), now);
 }
 
-/// Whom s2 of three voters asks to lead, when all but `silent` have answered for a while.
-std::string successor_of_s2(std::string_view silent) {
-  constexpr auto kVoter = raftwire::Suffrage::Voter;
-  Durable durable;
-  durable.ballot = {1, {}};
-  durable.log.append(1);
-  durable.configurations.push_back(
-      {1, {{{kVoter, "s1", "s1:1"}, {kVoter, "s2", "s2:1"}, {kVoter, "s3", "s3:1"}}}});
-  Settings settings;
-  settings.id = "s2";
-  settings.address = "s2:1";
-  AnySize sizes;
-  Core core{settings, std::move(durable), sizes, [] { return std::uint64_t{0}; }, kBegin};
-  auto now = kBegin;
-  std::string asked;
-  const auto settle = [&](std::string_view gone) {
+/// s2 leads three voters, and all have everything. Nobody answers when asked to lead.
+class RaftCoreTransfer : public testing::Test {
+protected:
+  void SetUp() override { turn(10); }
+
+  static Core s2_of_three(const EntrySizes& sizes) {
+    constexpr auto kVoter = raftwire::Suffrage::Voter;
+    Durable durable;
+    durable.ballot = {1, {}};
+    durable.log.append(1);
+    durable.configurations.push_back(
+        {1, {{{kVoter, "s1", "s1:1"}, {kVoter, "s2", "s2:1"}, {kVoter, "s3", "s3:1"}}}});
+    Settings settings;
+    settings.id = "s2";
+    settings.address = "s2:1";
+    return {settings, std::move(durable), sizes, [] { return std::uint64_t{0}; }, kBegin};
+  }
+
+  void turn(int deadlines) {
+    while (deadlines-- > 0) {
+      ASSERT_GT(core.next_deadline(), now) << "it would never rest";
+      core.advance(now = core.next_deadline());
+      settle();
+    }
+  }
+
+  void settle() {
     for (auto actions = core.take_actions(); !actions.empty(); actions = core.take_actions()) {
       for (auto& action : actions) {
         if (const auto* write = std::get_if<SaveBallot>(&action)) core.persisted(write->write, now);
         if (const auto* write = std::get_if<Append>(&action)) core.persisted(write->write, now);
-        const auto* send = std::get_if<Send>(&action);
-        if (send == nullptr) continue;
-        if (std::holds_alternative<raftwire::TimeoutNowRequest>(send->message)) {
-          asked = send->server;
-        } else if (send->server == gone) {
-          core.failed(send->id, now);
-        } else if (const auto* pre = std::get_if<raftwire::PreVoteRequest>(&send->message)) {
-          core.answered(send->id, raftwire::PreVoteAnswer{{}, pre->term, true}, {}, now);
-        } else if (const auto* vote = std::get_if<raftwire::RequestVoteRequest>(&send->message)) {
-          core.answered(send->id, raftwire::RequestVoteAnswer{{}, vote->term, true}, {}, now);
-        } else {
-          const raftwire::AppendEntriesAnswer good{{}, core.term(), 0, true, false};
-          core.answered(send->id, good, {}, now);
-        }
+        if (const auto* send = std::get_if<Send>(&action)) deliver(*send);
       }
     }
-  };
-  for (int turns = 0; turns < 40; ++turns) {
-    core.advance(now = core.next_deadline());
-    settle(turns < 10 ? "" : silent); // it has everything by then
   }
-  core.transfer(1, "", now);
-  settle(silent);
-  return asked;
+
+  void deliver(const Send& send) {
+    const bool heartbeat = std::holds_alternative<Heartbeat>(send.message);
+    if (heartbeat) heartbeats[send.server].push_back(send.id);
+    if (std::holds_alternative<raftwire::TimeoutNowRequest>(send.message)) {
+      asked = send.server;
+    } else if (send.server == gone) {
+      core.failed(send.id, now);
+    } else if (const auto* pre = std::get_if<raftwire::PreVoteRequest>(&send.message)) {
+      core.answered(send.id, raftwire::PreVoteAnswer{{}, pre->term, true}, {}, now);
+    } else if (const auto* vote = std::get_if<raftwire::RequestVoteRequest>(&send.message)) {
+      core.answered(send.id, raftwire::RequestVoteAnswer{{}, vote->term, true}, {}, now);
+    } else if (!heartbeat || send.server != slow) {
+      agree(send.id);
+    }
+  }
+
+  void agree(SendId id) {
+    core.answered(id, raftwire::AppendEntriesAnswer{{}, core.term(), 0, true, false}, {}, now);
+  }
+
+  void transfer(std::string_view to) {
+    core.transfer(1, to, now);
+    settle();
+  }
+
+  AnySize sizes;
+  Core core = s2_of_three(sizes);
+  Time now = kBegin;
+  std::string gone;  ///< answers nothing
+  std::string slow;  ///< answers no heartbeat by itself
+  std::string asked; ///< to lead
+  std::map<std::string, std::vector<SendId>> heartbeats;
+};
+
+TEST_F(RaftCoreTransfer, GoesToTheNextByName) {
+  transfer("");
+  EXPECT_EQ(asked, "s3");
 }
 
-TEST(RaftCoreTransfer, GoesToTheNextByNameThatAnswers) {
-  EXPECT_EQ(successor_of_s2(""), "s3");
-  EXPECT_EQ(successor_of_s2("s3"), "s1");
+TEST_F(RaftCoreTransfer, PassesOneByThatDoesNotAnswer) {
+  gone = "s3";
+  turn(30);
+  transfer("");
+  EXPECT_EQ(asked, "s1");
+}
+
+TEST_F(RaftCoreTransfer, SendsItsTargetNoHeartbeatUntilItGivesUp) {
+  gone = "s1"; // the lease is kept by the target alone
+  const auto gives_up = now + Settings{}.election_timeout;
+  transfer("s3");
+  heartbeats.clear();
+  while (core.next_deadline() < gives_up && !HasFailure())
+    turn(1);
+  EXPECT_TRUE(heartbeats["s3"].empty());
+  EXPECT_FALSE(heartbeats["s1"].empty());
+
+  core.advance(now = gives_up);
+  core.advance(now);
+  settle();
+  EXPECT_EQ(core.role(), Role::Leader);
+  EXPECT_FALSE(heartbeats["s3"].empty());
+}
+
+/// It has a connection of its own, and could be overtaken.
+TEST_F(RaftCoreTransfer, WaitsForTheHeartbeatThatIsUnderWay) {
+  slow = "s3";
+  heartbeats.clear();
+  turn(10);
+  ASSERT_EQ(heartbeats["s3"].size(), 1U);
+  transfer("s3");
+  EXPECT_EQ(asked, "");
+  agree(heartbeats["s3"].front());
+  settle();
+  EXPECT_EQ(asked, "s3");
 }
 
 /// Two voters: s1 was removed, and elected once more before s2 knew.
