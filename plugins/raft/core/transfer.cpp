@@ -34,8 +34,9 @@ void Core::transfer(CallId call, std::string_view server, Time now) {
 }
 
 /// The target of a transfer, once it has everything: else it could not be elected. It gets no
-/// heartbeat then. hashicorp/raft takes those on a thread of their own, and one that comes while it
-/// writes its new term makes it a follower again. Source: net_transport.go, handleCommand.
+/// heartbeat behind TimeoutNow, which goes the same way: hashicorp/raft takes those on a thread of
+/// their own, and one that comes while it writes its new term makes it a follower again. Source:
+/// net_transport.go, handleCommand.
 bool Core::is_to_stand(std::string_view server, const Progress& peer) const noexcept {
   return transfer_ && transfer_->target == server && peer.match >= log_.last_index();
 }
@@ -48,8 +49,7 @@ void Core::advance_transfer(Time now) {
   }
   const auto target = peers_.find(transfer_->target);
   if (transfer_->asked || target == peers_.end()) return;
-  if (!is_to_stand(target->first, target->second) || target->second.heartbeats_in_flight > 0)
-    return;
+  if (!is_to_stand(target->first, target->second)) return;
   transfer_->asked = true;
   const raftwire::TimeoutNowRequest message{header()};
   send(

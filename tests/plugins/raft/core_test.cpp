@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include <map>
+#include <set>
 
 namespace switchyard::raft {
 namespace {
@@ -202,8 +202,7 @@ protected:
   }
 
   void deliver(const Send& send) {
-    const bool heartbeat = std::holds_alternative<Heartbeat>(send.message);
-    if (heartbeat) heartbeats[send.server].push_back(send.id);
+    if (std::holds_alternative<Heartbeat>(send.message)) heartbeats.insert(send.server);
     if (std::holds_alternative<raftwire::TimeoutNowRequest>(send.message)) {
       asked = send.server;
     } else if (send.server == gone) {
@@ -212,13 +211,10 @@ protected:
       core.answered(send.id, raftwire::PreVoteAnswer{{}, pre->term, true}, {}, now);
     } else if (const auto* vote = std::get_if<raftwire::RequestVoteRequest>(&send.message)) {
       core.answered(send.id, raftwire::RequestVoteAnswer{{}, vote->term, true}, {}, now);
-    } else if (!heartbeat || send.server != slow) {
-      agree(send.id);
+    } else {
+      const raftwire::AppendEntriesAnswer good{{}, core.term(), 0, true, false};
+      core.answered(send.id, good, {}, now);
     }
-  }
-
-  void agree(SendId id) {
-    core.answered(id, raftwire::AppendEntriesAnswer{{}, core.term(), 0, true, false}, {}, now);
   }
 
   void transfer(std::string_view to) {
@@ -229,10 +225,9 @@ protected:
   AnySize sizes;
   Core core = s2_of_three(sizes);
   Time now = kBegin;
-  std::string gone;  ///< answers nothing
-  std::string slow;  ///< answers no heartbeat by itself
-  std::string asked; ///< to lead
-  std::map<std::string, std::vector<SendId>> heartbeats;
+  std::string gone;                 ///< answers nothing
+  std::string asked;                ///< to lead
+  std::set<std::string> heartbeats; ///< who was sent one
 };
 
 TEST_F(RaftCoreTransfer, GoesToTheNextByName) {
@@ -254,27 +249,13 @@ TEST_F(RaftCoreTransfer, SendsItsTargetNoHeartbeatUntilItGivesUp) {
   heartbeats.clear();
   while (core.next_deadline() < gives_up && !HasFailure())
     turn(1);
-  EXPECT_TRUE(heartbeats["s3"].empty());
-  EXPECT_FALSE(heartbeats["s1"].empty());
+  EXPECT_EQ(heartbeats, std::set<std::string>{"s1"});
 
   core.advance(now = gives_up);
   core.advance(now);
   settle();
   EXPECT_EQ(core.role(), Role::Leader);
-  EXPECT_FALSE(heartbeats["s3"].empty());
-}
-
-/// It has a connection of its own, and could be overtaken.
-TEST_F(RaftCoreTransfer, WaitsForTheHeartbeatThatIsUnderWay) {
-  slow = "s3";
-  heartbeats.clear();
-  turn(10);
-  ASSERT_EQ(heartbeats["s3"].size(), 1U);
-  transfer("s3");
-  EXPECT_EQ(asked, "");
-  agree(heartbeats["s3"].front());
-  settle();
-  EXPECT_EQ(asked, "s3");
+  EXPECT_TRUE(heartbeats.contains("s3"));
 }
 
 /// Two voters: s1 was removed, and elected once more before s2 knew.
