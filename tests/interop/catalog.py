@@ -96,13 +96,17 @@ class Catalog(Clustered):
         until(member.serves, "a leader")
         ask = lambda *words: command(*words, "--socket", member.server.socket)  # noqa: E731
         log = lambda: json.loads(ask("cluster", "peers", "--json"))["log"]  # noqa: E731
+
+        def empties_the_log():
+            ask("cluster", "snapshot")  # anew, should the last one have come before the new leader's entry
+            return log()["first"] > log()["last"]
+
         for swapped in ["catalog"], ["catalog", "raft"]:  # the first leaves nothing to flush; raft adds an entry that is no command
             self.assertTrue(member.serves("KVS.Apply"))
             for plugin in swapped:
                 ask("plugin", "swap", plugin)
                 until(lambda: self.speaker(member).call("KVS.Get", pack({"Key": "any"}))[0] == "", "it has its state again")
-            ask("cluster", "snapshot")
-            until(lambda: log()["first"] > log()["last"], lambda: f"{log()} is empty after swaps of {swapped}", 15)
+            until(empties_the_log, lambda: f"{log()} is empty after swaps of {swapped}", 15)
 
     def test_a_leader_that_was_killed_leaves_its_node_as_the_log_has_it(self):
         (member,) = self.cluster(1, catalog={"serf_health": "assumed"})

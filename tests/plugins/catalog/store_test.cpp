@@ -8,6 +8,7 @@
 #include <tests/full_disk.hpp>
 
 #include <atomic>
+#include <future>
 #include <map>
 #include <random>
 #include <vector>
@@ -195,6 +196,16 @@ TEST(Store, FailsOnAFullDiskAndOpensAgainWhenThereIsRoom) {
   store.reopen();
   EXPECT_EQ(store->applied(), 1U);
   EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"ka"});
+}
+
+TEST(Store, TellsOfAFlushThatNobodyWaitsFor) {
+  std::promise<std::uint64_t> durable;
+  auto told = durable.get_future();
+  TemporaryStore store{[&](std::uint64_t index) { durable.set_value(index); }};
+  store.apply(3, [](Transaction& transaction) { transaction.put("ka", "1"); });
+  store->flush();
+  ASSERT_EQ(told.wait_for(std::chrono::minutes{1}), std::future_status::ready);
+  EXPECT_EQ(told.get(), 3U);
 }
 
 TEST(Store, TellsWhatIsDurableAndHasItAgain) {

@@ -224,7 +224,8 @@ typedef struct sy_raft_consensus {
   sy_status (*snapshot)(void* provider, uint64_t timeout, sy_raft_done done, void* context);
 
   /* A persistent state machine says up to where its state survives a crash, also in capture: later
-   * commands stay in the log, unless a damaged snapshot is replaced. Never falls. [any thread] */
+   * commands stay in the log, unless a damaged snapshot is replaced. The highest index that was
+   * told counts. [any thread] */
   void (*durable)(void* provider, uint64_t index);
 
   /* Calls `tell` once, inside. SY_AGAIN, and no call, before the provider is active. [any thread]
