@@ -15,6 +15,7 @@
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <system_error>
@@ -244,6 +245,39 @@ FileDescriptor open_to_read(const std::string& path) {
   return FileDescriptor{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
 }
 
+/// Gives `take` all of `file`, piece by piece. 0, or errno: EFBIG beyond what a plugin may have.
+int read_through(const FileDescriptor& file, const std::function<void(std::string_view)>& take) {
+  std::vector<char> buffer(std::size_t{256} * 1024);
+  for (std::uint64_t size = 0; size <= kPluginSizeMax;) {
+    const auto got = ::read(file.get(), buffer.data(), buffer.size());
+    if (got < 0 && errno == EINTR) continue;
+    if (got <= 0) return got == 0 ? 0 : errno;
+    take({buffer.data(), static_cast<std::size_t>(got)});
+    size += static_cast<std::uint64_t>(got);
+  }
+  return EFBIG;
+}
+
+boost::system::result<std::string> hash(const FileDescriptor& file) {
+  Sha256 sha256;
+  const auto error = read_through(
+      file, [&](std::string_view piece) { sha256.update(piece.data(), piece.size()); });
+  if (error != 0) return boost::system::error_code{error, boost::system::system_category()};
+  return sha256.hex();
+}
+
+/// Empty when there is none, or none that this user may read.
+OrRefusal<std::string> signature_of(const PluginSource& library) {
+  if (library.signature) return *library.signature;
+  const auto path = library.path + ".sig";
+  const auto file = open_to_read(path);
+  std::array<char, kSignatureSize + 1> bytes{};
+  const auto got = file.open() ? ::read(file.get(), bytes.data(), bytes.size()) : -1;
+  if (got >= 0) return std::string{bytes.data(), static_cast<std::size_t>(got)};
+  if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != EIO) return std::string{};
+  return refuse(FileUnreadable, library.plugin, {path, error_text(errno)});
+}
+
 /// False, too, when one cannot be read.
 bool same_bytes(const std::string& one, const std::string& other) {
   constexpr std::size_t kPiece = std::size_t{64} * 1024;
@@ -262,18 +296,8 @@ bool same_bytes(const std::string& one, const std::string& other) {
 } // namespace
 
 std::optional<std::string> sha256_of(const std::string& path) {
-  const auto file = open_to_read(path);
-  Sha256 sha256;
-  std::vector<char> buffer(std::size_t{256} * 1024);
-  for (std::uint64_t size = 0; size <= kPluginSizeMax;) {
-    const auto got = ::read(file.get(), buffer.data(), buffer.size());
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return std::nullopt;
-    if (got == 0) return sha256.hex();
-    sha256.update(buffer.data(), static_cast<std::size_t>(got));
-    size += static_cast<std::uint64_t>(got);
-  }
-  return std::nullopt;
+  const auto sha256 = hash(open_to_read(path));
+  return sha256 ? std::optional{*sha256} : std::nullopt;
 }
 
 StagedFile::~StagedFile() {
@@ -369,53 +393,51 @@ OrRefusal<FileDescriptor> open_library(const PluginSource& source) {
 }
 
 std::string read_signature(const std::string& path) {
-  const FileDescriptor file{
-      ::open((path + ".sig").c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
-  std::array<char, kSignatureSize + 1> bytes{};
-  const auto got = ::read(file.get(), bytes.data(), bytes.size());
-  return got > 0 ? std::string{bytes.data(), static_cast<std::size_t>(got)} : std::string{};
+  auto signature = signature_of({{}, path, {}});
+  return signature ? *std::move(signature) : std::string{};
 }
 
-std::string refusal_of(const PluginSource& library, const PluginConfig& plugin) {
+OrRefusal<void> judge_library(const PluginSource& library, const PluginConfig& plugin) {
   const auto file = open_library(library);
-  if (!file) return file.error().text;
+  if (!file) return file.error();
   std::string text;
   Sha256 sha256;
-  std::array<char, 65'536> piece; // NOLINT: filled below as far as it is used
-  for (auto got = ::read(file->get(), piece.data(), piece.size()); got > 0;
-       got = ::read(file->get(), piece.data(), piece.size())) {
-    text.append(piece.data(), static_cast<std::size_t>(got));
-    sha256.update(piece.data(), static_cast<std::size_t>(got));
-  }
+  const auto error = read_through(*file, [&](std::string_view piece) {
+    text += piece;
+    sha256.update(piece.data(), piece.size());
+  });
+  if (error != 0) return refuse(FileUnreadable, plugin.name, {library.path, error_text(error)});
+  const auto signature = plugin.trusted_keys.empty() ? std::string{} : signature_of(library);
+  if (!signature) return signature.error();
   const auto bytes = std::as_bytes(std::span{text});
   const auto trusted = judge_trust(
       plugin.name,
-      {library.path,
-       bytes,
-       sha256.hex(),
-       library.signature ? *library.signature : read_signature(library.path)},
+      {library.path, bytes, sha256.hex(), *signature},
       {plugin.sha256, library.place, plugin.trusted_keys});
-  if (!trusted) return trusted.error().text;
+  if (!trusted) return trusted;
   const auto verified = verify_plugin(plugin.name, library.path, bytes, plugin.isolation);
-  return verified ? "" : verified.error().text;
+  if (!verified) return verified.error();
+  return {};
 }
 
-std::optional<std::string> sha256_if_trusted(
+bool says_nothing_of_the_file(const Refusal& refusal) noexcept {
+  return refusal.code == FileUnreadable || refusal.code == KeyUnusable;
+}
+
+OrRefusal<std::string> sha256_if_trusted(
     const std::string& path, const PluginConfig& plugin, const std::vector<HashedFile>& likely) {
   const PluginSource library{plugin.name, path, {}};
-  const auto as_it_was = [&]() -> std::optional<std::string> {
-    const auto copy = std::ranges::find(likely, path, &HashedFile::source);
-    if (copy == likely.end() || ::access(path.c_str(), R_OK) != 0) return std::nullopt;
-    return copy->sha256;
-  };
-  if (const auto file = open_library(library); !file)
-    return file.error().code == FileUnreadable ? as_it_was() : std::nullopt;
+  const auto file = open_library(library);
+  if (!file) return file.error();
+  if (!plugin.trusted_keys.empty()) {
+    if (const auto judged = judge_library(library, plugin); !judged) return judged.error();
+  }
   const auto same = std::ranges::find_if(
       likely, [&](const HashedFile& known) { return same_bytes(path, known.path); });
-  auto sha256 = same != likely.end() ? same->sha256 : sha256_of(path);
-  if (!sha256) return as_it_was();
-  if (!plugin.trusted_keys.empty() && !refusal_of(library, plugin).empty()) return std::nullopt;
-  return sha256;
+  if (same != likely.end()) return same->sha256;
+  const auto sha256 = hash(*file);
+  if (!sha256) return refuse(FileUnreadable, plugin.name, {path, sha256.error().message()});
+  return *sha256;
 }
 
 OrRefusal<StagedFile> StagingDirectory::stage(const PluginSource& source) {

@@ -95,8 +95,13 @@ struct PluginSource {
 /// The signature beside a file; empty when there is none.
 [[nodiscard]] std::string read_signature(const std::string& path);
 
-/// Why the library cannot be `plugin`; empty when it can, as far as verify_plugin sees.
-[[nodiscard]] std::string refusal_of(const PluginSource& library, const PluginConfig& plugin);
+/// Whether the library can be `plugin`, as far as verify_plugin sees.
+[[nodiscard]] OrRefusal<void>
+judge_library(const PluginSource& library, const PluginConfig& plugin);
+
+/// True when the file, its signature or a key could not be read, as for want of descriptors: the
+/// file may be sound, and nothing is to be forgotten for it.
+[[nodiscard]] bool says_nothing_of_the_file(const Refusal& refusal) noexcept;
 
 /// SHA-256 of a file in hex, lower case; nothing when it cannot be read. For comparisons: what is
 /// taken is judged by its copy.
@@ -106,14 +111,11 @@ struct PluginSource {
 struct HashedFile {
   std::string path;
   std::string sha256;
-  std::string source = {}; ///< path of the file that it is a copy of
 };
 
-/// As sha256_of(); nothing, too, when a start would not take it from there as `plugin`, for where
-/// it is or for its signature. It is compared with the `likely` ones first, which is much faster.
-/// One that may be read and cannot be, as for want of descriptors, is taken for its first copy
-/// there.
-[[nodiscard]] std::optional<std::string> sha256_if_trusted(
+/// As sha256_of(), unless a start would not take it from there as `plugin`, for where it is or for
+/// its signature. It is compared with the `likely` ones first, which is much faster.
+[[nodiscard]] OrRefusal<std::string> sha256_if_trusted(
     const std::string& path,
     const PluginConfig& plugin,
     const std::vector<HashedFile>& likely = {});

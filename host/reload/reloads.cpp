@@ -254,7 +254,8 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
     const auto wanted = std::ranges::find(next_.plugins, plugin.name, &PluginConfig::name);
     if (plugin.swapped.empty() || wanted == next_.plugins.end()) continue;
     const auto sha256 = plugins().find(plugin.name)->serving().sha256();
-    const auto configured = sha256_if_trusted(source_of(next_.host, *wanted), *wanted);
+    const auto trusted = sha256_if_trusted(source_of(next_.host, *wanted), *wanted);
+    const auto configured = trusted ? *trusted : std::string{};
     if (configured == sha256) {
       wanted->swapped = plugin.swapped; // no generation is needed for that
       named_.push_back(plugin.name);
@@ -265,8 +266,7 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
           " keeps the version that plugin swap has brought; \"switchyard plugin swap " +
           plugin.name + "\" takes \"" + wanted->library + '"');
     } else if (swapped_ == Swapped::Ask) {
-      const auto held =
-          reloads_.around.plugins.records.held_against(plugin.name, configured.value_or(""));
+      const auto held = reloads_.around.plugins.records.held_against(plugin.name, configured);
       asked.push_back(
           next_.at(wanted->place) + ": plugin." + plugin.name +
           ": plugin swap has put another version (sha256 " + sha256.substr(0, 16) +
@@ -374,7 +374,8 @@ std::string Reloads::Reload::why_untrusted(const PluginConfig& wanted) const {
 
 std::string Reloads::Reload::refusal_of_file(const PluginConfig& wanted) const {
   const auto place = next_.at(wanted.place);
-  return refusal_of({wanted.name, source_of(next_.host, wanted), place}, wanted);
+  const auto judged = judge_library({wanted.name, source_of(next_.host, wanted), place}, wanted);
+  return judged ? "" : judged.error().text;
 }
 
 /// Their place among each other and in the process.
@@ -552,7 +553,7 @@ void Reloads::Reload::take_signatures() {
     if (wanted.trusted_keys.empty() || serving.state() != PluginState::Serving) continue;
     auto signature = read_signature(source_of(next_.host, wanted));
     if (signature == serving.signature() ||
-        !refusal_of({wanted.name, serving.staged(), {}, signature}, wanted).empty())
+        !judge_library({wanted.name, serving.staged(), {}, signature}, wanted))
       continue;
     serving.take_signature(std::move(signature));
     reloads_.around.plugins.records.signed_anew(serving);

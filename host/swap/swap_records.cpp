@@ -44,7 +44,8 @@ std::string in_place(const SwapRecord& record) {
 }
 
 /// Of the file that plugins.toml names, as it is now: an upgrade may have exchanged it since a
-/// generation was loaded from there. Empty when a start would not take it.
+/// generation was loaded from there. Empty when a start would not take it. One that may be read and
+/// cannot be judged for the moment is taken for the first of `loaded` that came from there.
 std::string configured_sha256(
     const HostConfig& host,
     PluginConfig plugin,
@@ -52,20 +53,31 @@ std::string configured_sha256(
   plugin.swapped.clear();
   std::vector<HashedFile> likely;
   for (const auto* generation : loaded) {
-    if (generation != nullptr)
-      likely.push_back({generation->staged(), generation->sha256(), generation->library()});
+    if (generation != nullptr) likely.push_back({generation->staged(), generation->sha256()});
   }
-  return sha256_if_trusted(source_of(host, plugin), plugin, likely).value_or("");
+  const auto path = source_of(host, plugin);
+  const auto sha256 = sha256_if_trusted(path, plugin, likely);
+  if (sha256) return *sha256;
+  if (!says_nothing_of_the_file(sha256.error()) || ::access(path.c_str(), R_OK) != 0) return {};
+  for (const auto* generation : loaded) {
+    if (generation != nullptr && generation->library() == path) return generation->sha256();
+  }
+  return {};
 }
 
-/// Why `record` is not to be used with what `plugin` says; empty: it is.
-std::string outdated(const SwapRecord& record, const PluginConfig& plugin) {
+/// Why `record` is not to be used with what `plugin` says; empty: nothing is known against it.
+std::string outdated(const SwapRecord& record, PluginConfig plugin) {
   const auto& version = in_use(record);
   if (!plugin.sha256.empty() && plugin.sha256 != version.sha256)
     return "sha256 in the configuration names another";
-  if (sha256_of(version.copy) != version.sha256) return "its copy is not what it was";
+  plugin.sha256 = version.sha256;
   // The host may be another than the one it came to.
-  return refusal_of({plugin.name, version.copy, "the command line"}, plugin);
+  const auto judged = judge_library({plugin.name, version.copy, "the command line"}, plugin);
+  if (judged || says_nothing_of_the_file(judged.error())) return {};
+  using enum RefusalCode;
+  const auto code = judged.error().code;
+  const bool changed = code == PinDiffers || code == FileMissing || code == FileEmpty;
+  return changed ? "its copy is not what it was" : judged.error().text;
 }
 
 /// Gives the bytes of `staged` the name `copy` as well, whatever has had it. 0, or errno.
@@ -114,7 +126,8 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
   if (!text && text.error().value() == ENOENT) return opened;
   if (!text) {
     return file +
-           ", which says what plugin swap has brought, cannot be read: " + text.error().message();
+           ", which says what plugin swap has brought, cannot be read: " + text.error().message() +
+           ": mend that; without the file, what plugins.toml says is started";
   }
   auto records = parse_swap_records(*text);
   if (!records) {

@@ -21,7 +21,7 @@ from exclusive import ask
 from process import START, Process, settles
 from server import BINARY, PLUGINS, SOAK, Server, command, configuration
 from swap import VERSIONS
-from versions import SWAPPED
+from versions import SWAPPED, key_pair
 
 LASTING_STEP = 1 if SOAK else 7  # a shortage that lasts is much the same from one call to the next
 NO_WINDOW = {"window": "0s"}
@@ -82,6 +82,13 @@ class Shortage(unittest.TestCase):
             with copy.open("ab") as end:
                 end.write(bytes(number))  # behind all that is loaded
         return copies
+
+    def signed(self, *files):
+        """The table `host` that trusts them."""
+        key, trusted = key_pair(self.directory)
+        for file in files:
+            command("plugin", "sign", file, "--key", key)
+        return {"trusted_keys": [str(trusted)]}
 
     def start(self, **settings):
         return self.enterContext(Server(env=self.plan.environment, swap=NO_WINDOW, **settings))
@@ -155,31 +162,49 @@ class Shortage(unittest.TestCase):
     def test_in_a_reload(self):
         netrpc = self.two_of(PLUGINS / "netrpc.so")
         added = {"swapped": {"library": self.two_of(VERSIONS / "swapped_good.so")[0]}}
+        host = self.signed(*netrpc, added["swapped"]["library"])
         states = [
             {"listeners": [LISTENER], "plugins": {"netrpc": {"library": netrpc[0]}}},
             {"listeners": [LISTENER, {"name": "more", "address": "127.0.0.2:0"}], "plugins": {"netrpc": {"library": netrpc[1]}, **added}},
         ]
-        server = self.start(**states[0])
+        server = self.start(host=host, **states[0])
 
         def reload(state):
-            server.file.write_text(configuration(server.file.parent, swap=NO_WINDOW, **states[state]))
+            server.file.write_text(configuration(server.file.parent, host=host, swap=NO_WINDOW, **states[state]))
             return ["reload"]
 
         self.is_whole_or_nothing(server, reload, answers)
 
-    def test_in_a_start(self):
-        file = self.directory / "plugins.toml"
-        file.write_text(configuration(self.directory))
+    def starts(self, file, lasting):
+        """Fails one call after the other. Of each start that gets ready its log, and which call it was; the others have to say why not."""
         for number in itertools.count(1):
-            with self.plan.failing(number, lasting=True), contextlib.ExitStack() as end:
+            with self.plan.failing(number, lasting), contextlib.ExitStack() as end:
                 server = Process([BINARY, "serve", "--config", file], env=self.plan.environment)
                 end.callback(server.kill)
                 self.assertTrue(settles(lambda: server.child.poll() is not None or "listen: ready" in server.log))
+                about = f"call {number}, {self.plan.failed()}"
                 if server.child.poll() is None:
-                    break
-                self.assertEqual(server.wait(), FAILED, f"call {number}, {self.plan.failed()}: {server.log}")
-                self.assertNotEqual(server.log, "")
-        self.assertGreater(number, 20)
+                    yield server.log, about
+                else:
+                    self.assertEqual((server.wait(), bool(self.plan.failed())), (FAILED, True), f"{about}: {server.log}")
+                    self.assertNotEqual(server.log, "", about)
+            if not self.plan.failed():
+                return self.assertGreater(number, 20)
+
+    def test_in_a_start(self):
+        file = self.directory / "plugins.toml"
+        file.write_text(configuration(self.directory))
+        self.assertTrue(list(self.starts(file, lasting=True)))
+
+    def test_a_start_loses_no_swap(self):
+        configured, brought = self.two_of(VERSIONS / "swapped_good.so")
+        server = self.start(host=self.signed(configured, brought), plugins={"swapped": {"library": configured}})
+        command("plugin", "swap", "swapped", brought, "--socket", server.socket)
+        self.assertTrue(settles(lambda: is_at_rest(server)))
+        serving = f"serving .* sha256={versions(server)['swapped']}"
+        Process.stop(server)
+        for log, about in self.starts(server.file, lasting=False):
+            self.assertRegex(log, serving, about)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import unittest
 
 from server import command
 from swap import VERSIONS
-from versions import VersionCase
+from versions import VersionCase, key_pair
 
 
 class Trust(VersionCase):
@@ -41,9 +41,7 @@ class Trust(VersionCase):
         self.assertIn("plugin.swapped.sha256: takes 64 digits", command("check", "--config", self.file, expected=1))
 
     def trust_a_new_key(self):
-        key, trusted = self.directory / "key.pem", self.directory / "trusted.pem"
-        subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key], check=True, capture_output=True)
-        subprocess.run(["openssl", "pkey", "-in", key, "-pubout", "-out", trusted], check=True, capture_output=True)
+        key, trusted = key_pair(self.directory)
         self.write(host={"trusted_keys": [str(trusted)]})
         return key, trusted
 

@@ -3,6 +3,7 @@
 import json
 import pathlib
 import shutil
+import subprocess
 import tempfile
 import unittest
 
@@ -12,6 +13,14 @@ from server import BINARY, command, configuration
 from swap import VERSIONS
 
 SWAPPED = 64  # its tag
+
+
+def key_pair(directory):
+    """The files of a new key to sign with, and of its public half."""
+    key, trusted = directory / "key.pem", directory / "trusted.pem"
+    subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key], check=True, capture_output=True)
+    subprocess.run(["openssl", "pkey", "-in", key, "-pubout", "-out", trusted], check=True, capture_output=True)
+    return key, trusted
 
 
 class VersionCase(unittest.TestCase):

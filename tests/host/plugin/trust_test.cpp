@@ -66,11 +66,15 @@ TEST_F(Trust, SignsAsTheStandardHasIt) {
 TEST_F(Trust, TakesAKnownHashOnlyForTheSameBytes) {
   const std::string bytes(std::size_t{128} * 1024, 'x');
   const std::vector<HashedFile> likely{{"/none", "gone"}, {file("known.so", bytes), "known"}};
-  EXPECT_EQ(sha256_if_trusted(file("x.so", bytes), {}, likely), "known");
+  const auto told = [&](const std::string& path) {
+    const auto sha256 = sha256_if_trusted(path, {}, likely);
+    return sha256 ? *sha256 : sha256.error().text;
+  };
+  EXPECT_EQ(told(file("x.so", bytes)), "known");
   for (const auto& other :
        {bytes + 'x', bytes.substr(1), bytes.substr(1) + 'y', std::string{"x"}}) {
     const auto path = file("x.so", other);
-    EXPECT_EQ(sha256_if_trusted(path, {}, likely), sha256_of(path));
+    EXPECT_EQ(told(path), sha256_of(path));
   }
 }
 
