@@ -28,7 +28,8 @@ struct Observers::Observer {
   sy_registration* const registration;
 
   std::atomic<std::uint32_t> wakes = 0; ///< that it has not been told of yet
-  Watches::Watch watch{};               ///< of whoever tells it
+  std::atomic<bool> lost = true; ///< the lead, untold; under the catalog before, for all it knows
+  Watches::Watch watch{};        ///< of whoever tells it
 
   std::mutex mutex{};
   bool unbound = false;
@@ -77,8 +78,10 @@ void Observers::exchange(std::span<sy_registration* const> gone, std::span<const
 void Observers::lead(bool leads) {
   leads_ = leads;
   const std::lock_guard lock{mutex_};
-  for (const auto& [_, observer] : bound_)
+  for (const auto& [_, observer] : bound_) {
+    if (!leads) observer->lost = true;
     wake(observer);
+  }
 }
 
 Observers::Shared
@@ -115,7 +118,11 @@ void Observers::tell(const Shared& observer) {
         if (const auto still = weak.lock()) wake(still);
       });
   if (const auto index = index_(); index && enter()) {
-    observer->entry.changed(observer->entry.context, *index, leads_ ? 1 : 0);
+    const auto& entry = observer->entry;
+    const bool lost = observer->lost.exchange(false);
+    const bool leads = leads_;
+    if (lost && leads) entry.changed(entry.context, *index, 0);
+    entry.changed(entry.context, *index, leads ? 1 : 0);
     journal_.leave(observer->registration);
   }
   if (observer->wakes.fetch_sub(told) != told) {

@@ -51,10 +51,12 @@ public:
     return told_.back();
   }
 
-  std::size_t count() {
+  std::vector<Told> all() {
     const std::lock_guard lock{mutex_};
-    return told_.size();
+    return told_;
   }
+
+  std::size_t count() { return all().size(); }
 
   std::function<void()> meanwhile = [] {}; ///< while it is told
 
@@ -142,6 +144,20 @@ TEST_F(ObserversTest, TellsOfWhatHappensWhileItTells) {
   while (listener.last(1).index < 20)
     std::this_thread::yield();
   EXPECT_EQ(listener.count(), 14U);
+}
+
+TEST_F(ObserversTest, TellsThatTheLeadWasLostAlthoughItIsBack) {
+  auto& listener = listeners.emplace_back();
+  listener.meanwhile = [&] {
+    if (listener.count() != 1) return;
+    observers.lead(false);
+    observers.lead(true);
+  };
+  observers.lead(true);
+  bind("peering", listener, "nodes");
+  listener.last(4);
+  const std::vector<Listener::Told> twice{{7, false}, {7, true}, {7, false}, {7, true}};
+  EXPECT_EQ(listener.all(), twice);
 }
 
 TEST_F(ObserversTest, TellsNobodyWhoHasGone) {
