@@ -32,7 +32,9 @@ void Instance::activate() {
 }
 
 void Instance::changed(std::uint64_t, bool leads) {
+  const bool led = server_.leads();
   server_.lead(leads);
+  if (led && !leads) upkeep_.resign_soon();
   look_soon();
 }
 

@@ -95,11 +95,7 @@ Task<Outcome> Session::apply(peerstream::Exchange::Arrival arrival) {
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     if (attempt > 0 && is_cut()) break;
     if (attempt > 0) co_await server_.pause(kAgain * (1 << (attempt - 1)));
-    if (attempt > 0 && is_cut()) break;
-    if (attempt > 0 && !server_.leads()) { // it may lead again before the upkeep has seen that
-      resign(server_.leader());
-      break;
-    }
+    if (attempt > 0 && (is_cut() || !server_.leads())) break;
     try {
       outcome = co_await importer_.apply(arrival);
     } catch (const Failure& failure) {

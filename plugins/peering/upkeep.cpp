@@ -22,16 +22,22 @@ void Upkeep::look_soon() {
   server_.worker().post([this] { server_.look([this] { look(); }); });
 }
 
+void Upkeep::resign_soon() {
+  server_.worker().post([this] { server_.look([this] { resign(); }); });
+}
+
+void Upkeep::resign() {
+  const auto leader = server_.leader();
+  for (const auto& [_, session] : sessions_.all())
+    session->resign(leader);
+  sessions_.forget_but({});
+  clean_.clear();
+  wake_all();
+}
+
 void Upkeep::look() {
   if (server_.leaves()) return;
-  if (!server_.leads()) {
-    const auto leader = server_.leader();
-    for (const auto& [_, session] : sessions_.all())
-      session->resign(leader);
-    sessions_.forget_but({});
-    clean_.clear();
-    return wake_all();
-  }
+  if (!server_.leads()) return resign();
   const auto restores = server_.records().restores();
   if (std::exchange(restores_, restores) != restores) clean_.clear(); // their remains may be back
   std::set<std::string> known;

@@ -23,6 +23,10 @@ public:
   /// Peerings, or who leads, may be others than before. Any thread.
   void look_soon();
 
+  /// Ends every stream, also if this server leads again by then: an import that was given up
+  /// meanwhile comes again only on a new one. Any thread.
+  void resign_soon();
+
   /// Ends every stream, and begins none until begin() is called, perhaps again.
   void leave();
 
@@ -40,6 +44,7 @@ private:
     std::shared_ptr<Signal> pause; ///< ends the one before the next attempt
   };
 
+  void resign();
   void look();
   void wake_all();
   void look_at(const messages::Peering& peering);

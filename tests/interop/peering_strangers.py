@@ -198,12 +198,7 @@ class Accepted(Peered):
                 stranger = self.open().say(heartbeat={})
                 stranger.hears("request")
                 command("plugin", "swap", plugin, "--socket", self.here.members[0].server.socket)
-                try:
-                    self.assertEqual(stranger.hears("code"), FOLLOWS)
-                except queue.Empty:  # it has led again before peering heard that it did not
-                    self.assertIn(plugin, ("catalog", "raft"))
-                    stranger.say(request={"ResourceURL": SERVICES}).hears("response")
-                    stranger.leave()
+                self.assertEqual(stranger.hears("code"), FOLLOWS)
 
     def test_a_conversation(self):
         self.here.export("there", "web")
