@@ -105,7 +105,7 @@ class Catalog(Clustered):
             self.assertTrue(member.serves("KVS.Apply"))
             for plugin in swapped:
                 ask("plugin", "swap", plugin)
-                until(lambda: self.speaker(member).call("KVS.Get", pack({"Key": "any"}))[0] == "", "it has its state again")
+                until(lambda: self.ask(member, "KVS.Get", {"Key": "any"}).get("Index"), "it has its state again")
             until(empties_the_log, lambda: f"{log()} is empty after swaps of {swapped}", 15)
 
     def test_a_leader_that_was_killed_leaves_its_node_as_the_log_has_it(self):
