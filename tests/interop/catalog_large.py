@@ -70,6 +70,20 @@ class LargeState(Clustered):
                 command("plugin", "swap", "catalog", "--socket", member.server.socket)
         self.assertEqual(reader.result()["errors"], 0, reader.result())
 
+    def test_is_not_restored_in_a_swap_for_a_snapshot_behind_an_election(self):
+        (member,) = self.cluster(1)
+        until(lambda: put(member.at, "ready", b""), "a leader")
+        member.client("KVS.Apply", "-fill", str(KEYS))
+        member.kill()
+        member.start()
+        until(lambda: member.serves("KVS.Get", "-no-seed"), "the next term")
+        command("cluster", "snapshot", "--socket", member.server.socket)
+        begin = time.monotonic()
+        command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        until(lambda: put(member.at, "swapped", b""), "a write")
+        print(f"swapped and written to after {time.monotonic() - begin:.1f} s")
+        self.assertNotIn("a snapshot has replaced the state", member.server.log)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -324,6 +324,7 @@ private:
 
   void run_machine(std::unique_lock<std::mutex>& lock);
   [[nodiscard]] bool place_machine(std::unique_lock<std::mutex>& lock);
+  [[nodiscard]] bool lacks_no_command(std::uint64_t applied, std::uint64_t last);
   void apply_some(std::unique_lock<std::mutex>& lock);
   void machine_failed(std::string text);
   [[nodiscard]] std::uint64_t silence() const; ///< sy_raft_state.last_contact; under the lock

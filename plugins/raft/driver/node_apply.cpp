@@ -13,6 +13,34 @@ namespace {
 constexpr std::size_t kBatchEntries = 512;
 constexpr std::size_t kBatchBytes = 4U << 20;
 
+/// An entry of the log: looked up under the lock, read without it.
+class Read {
+public:
+  Read(const Log& log, std::uint64_t index) {
+    if (const auto entry = log.recent(index)) {
+      stored_ = StoredEntry::copy_of(*entry);
+    } else {
+      place_ = log.place(index);
+    }
+  }
+
+  [[nodiscard]] std::size_t size() const { return stored_ ? stored_->bytes.size() : place_.size; }
+
+  /// Blocks. Its views hold as long as this does. Fails as LogPlace::read() does.
+  [[nodiscard]] boost::system::result<raftwire::Entry> entry() {
+    if (!stored_) {
+      auto stored = place_.read();
+      if (!stored) return stored.error();
+      stored_ = std::move(*stored);
+    }
+    return stored_->entry;
+  }
+
+private:
+  std::optional<StoredEntry> stored_; ///< in memory
+  LogPlace place_;                    ///< or on the disk
+};
+
 } // namespace
 
 bool Node::machine_due() const {
@@ -112,8 +140,9 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   std::string error;
   auto status = at ? SY_OK : SY_REVOKED;
   if (at && snapshot && *at < snapshot->meta().index) {
-    status = machine->restore(snapshot, cancelled_, error);
-    if (status == SY_OK) {
+    if (lacks_no_command(*at, snapshot->meta().index)) {
+      at = snapshot->meta().index; // to restore would take as long as the state is large
+    } else if ((status = machine->restore(snapshot, cancelled_, error)) == SY_OK) {
       machine->restored(true);
       at = machine->applied();
     }
@@ -162,6 +191,21 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   lock.lock();
   tell_ended(effects, lock);
   return machine_ == machine && machine_placed_ && !ending_;
+}
+
+/// Whether a state of this log that has `applied` is what `last` would make it: a state machine is
+/// given commands only. False where the log cannot tell. Without the lock; blocks.
+bool Node::lacks_no_command(std::uint64_t applied, std::uint64_t last) {
+  for (auto index = applied + 1; index <= last; ++index) {
+    std::unique_lock lock{mutex_};
+    if (applied >= overwritten_ || index < log_->first_index() || index > log_->last_index())
+      return false;
+    Read read{*log_, index};
+    lock.unlock();
+    const auto entry = read.entry();
+    if (!entry || entry->type == raftwire::EntryType::Command) return false;
+  }
+  return !ForeignMark{*disk_, applied}.is_there();
 }
 
 void Node::tell_callers(const Effects& effects) const {
@@ -230,11 +274,6 @@ void Node::machine_has(std::optional<std::uint64_t> applied, std::uint64_t resto
 }
 
 void Node::apply_some(std::unique_lock<std::mutex>& lock) {
-  struct Read {
-    std::optional<StoredEntry> stored; ///< in memory
-    LogPlace place;                    ///< or on the disk
-  };
-
   std::vector<Read> reads;
   std::size_t bytes = 0;
   const auto last = std::min<std::uint64_t>(apply_to_, applied_ + kBatchEntries);
@@ -247,16 +286,8 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
     return machine_failed("entry " + std::to_string(first) + " is not in the log any more");
   }
   reads.reserve(last - applied_);
-  for (auto index = first; index <= last && bytes < kBatchBytes; ++index) {
-    auto& read = reads.emplace_back();
-    if (const auto entry = log_->recent(index)) {
-      read.stored = StoredEntry::copy_of(*entry);
-      bytes += read.stored->bytes.size();
-    } else {
-      read.place = log_->place(index);
-      bytes += read.place.size;
-    }
-  }
+  for (auto index = first; index <= last && bytes < kBatchBytes; ++index)
+    bytes += reads.emplace_back(*log_, index).size();
   const auto machine = Machine::held(machine_);
   if (!machine) {
     machine_ = nullptr; // it is about to be unbound
@@ -268,17 +299,13 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
   std::vector<sy_raft_entry> commands;
   std::vector<std::string> results;
   commands.reserve(reads.size());
-  for (auto& read : reads) {
-    if (!read.stored) {
-      auto stored = read.place.read();
-      if (!stored) {
-        error = "entry " + std::to_string(read.place.index) +
-                " cannot be read: " + stored.error().message();
-        break;
-      }
-      read.stored = std::move(*stored);
+  for (std::size_t i = 0; i < reads.size(); ++i) {
+    const auto read = reads[i].entry();
+    if (!read) {
+      error = "entry " + std::to_string(first + i) + " cannot be read: " + read.error().message();
+      break;
     }
-    const auto& entry = read.stored->entry;
+    const auto& entry = *read;
     if (entry.type != raftwire::EntryType::Command) continue;
     commands.push_back(
         {entry.index,

@@ -391,6 +391,42 @@ TEST_F(RaftTrouble, WaitsForNoMoreThanTheLastCommandOfASnapshot) {
   EXPECT_NE(node->snapshot_of(taken), nullptr);
 }
 
+TEST_F(RaftTrouble, RestoresNoSnapshotThatEndsInEntriesWhichTheStateMachineIsNotGiven) {
+  one.persistent = true;
+  lead_with_one();
+  EXPECT_TRUE(adds_nonvoter("s3"));
+  EXPECT_TRUE(adds_nonvoter("s4"));
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  ASSERT_GT(snapshot_on_disk()->meta().index, one.restored().second);
+
+  node->unbind(one.registration()); // as in a swap: the entries are in memory
+  node->bind(one.machine());
+  EXPECT_EQ(begin_call(Call::Barrier{}).get().status, SY_OK);
+  restart(); // and on the disk
+  node->begin({});
+  node->bind(one.machine());
+  EXPECT_TRUE(adds_nonvoter("s5"));
+  EXPECT_EQ(apply("b"), "2");
+  EXPECT_EQ(one.restored().first, "");
+}
+
+TEST_F(RaftTrouble, RestoresASnapshotOfWhichTheStateMachineLacksOneCommand) {
+  one.persistent = two.persistent = true;
+  lead_with_one();
+  EXPECT_TRUE(adds_nonvoter("s3"));
+  node->unbind(one.registration());
+  node->bind(two.machine());
+  EXPECT_EQ(apply("b"), "2");
+  EXPECT_TRUE(adds_nonvoter("s4"));
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  const auto taken = snapshot_on_disk()->meta();
+
+  node->unbind(two.registration());
+  node->bind(one.machine());
+  EXPECT_EQ(begin_call(Call::Barrier{}).get().status, SY_OK);
+  EXPECT_THAT(one.restored(), testing::Pair("book", taken.index));
+}
+
 TEST_F(RaftTrouble, WaitsForNoStateMachineWhenTheSnapshotThatItSendsIsDamaged) {
   one.persistent = true;
   lead_with_one();
