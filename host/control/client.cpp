@@ -131,7 +131,8 @@ boost::system::result<boost::json::object, ControlFailure> follow(
   if (!address) return ControlFailure{Kind::NoServer, address.error()};
 
   const Socket socket;
-  if (!limit_to(timeout, socket.get()) || !connect_to(address->get(), socket.get())) {
+  if (socket.get() < 0 || !limit_to(timeout, socket.get()) ||
+      !connect_to(address->get(), socket.get())) {
     return cannot_connect(path);
   }
 
