@@ -2,7 +2,7 @@
 
 #include <host/file/new_file.hpp>
 #include <host/file/read_file.hpp>
-#include <host/plugin/staging.hpp>
+#include <host/plugin/source.hpp>
 #include <host/plugin/trust.hpp>
 
 #include <boost/json/object.hpp>

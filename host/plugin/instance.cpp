@@ -346,7 +346,7 @@ OrRefusal<void> Instance::verify() {
 
   const MappedFile copy{*s.file};
   if (copy.error() != 0) {
-    const auto why = std::generic_category().message(copy.error());
+    const auto why = error_text(copy.error());
     s.file.reset();
     return s.failed(refuse(FileUnreadable, s.config.name, {s.path, why}));
   }

@@ -15,7 +15,6 @@
 #include <cstring>
 #include <optional>
 #include <poll.h>
-#include <system_error>
 #include <unistd.h>
 
 namespace switchyard::host {
@@ -125,7 +124,7 @@ OrRefusal<void> refused(const ProbeRequest& request, const json::object& verdict
 OrRefusal<void> probe_plugin(
     const ProbeRequest& request, std::chrono::milliseconds limit, const std::string& program) {
   const auto failed = [&](int error) {
-    return refuse(ProbeFailed, request.plugin, {std::generic_category().message(error)});
+    return refuse(ProbeFailed, request.plugin, {error_text(error)});
   };
   const auto file = file_of(request_text(request));
   auto output = ChildPipe::make();

@@ -4,6 +4,7 @@
 #include <boost/assert.hpp>
 
 #include <array>
+#include <system_error>
 
 namespace switchyard::host {
 namespace {
@@ -371,6 +372,18 @@ refuse(RefusalCode code, std::string_view plugin, std::initializer_list<std::str
   BOOST_ASSERT(detail == details.end());
   refusal.text += rest;
   return refusal;
+}
+
+std::string error_text(int number) {
+  return std::generic_category().message(number);
+}
+
+std::string octal(unsigned mode) {
+  std::string digits;
+  for (unsigned left = mode & 07777U; left != 0; left /= 8) {
+    digits.insert(digits.begin(), static_cast<char>('0' + left % 8));
+  }
+  return '0' + digits;
 }
 
 } // namespace switchyard::host

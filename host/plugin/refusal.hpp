@@ -153,4 +153,8 @@ using OrRefusal = boost::system::result<T, Refusal>;
 [[nodiscard]] Refusal
 refuse(RefusalCode code, std::string_view plugin, std::initializer_list<std::string_view> details);
 
+/// Details of a sentence: what the system says of an errno, and a file's permissions ("0644").
+[[nodiscard]] std::string error_text(int number);
+[[nodiscard]] std::string octal(unsigned mode);
+
 } // namespace switchyard::host

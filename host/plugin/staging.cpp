@@ -1,131 +1,25 @@
 #include <host/file/read_directory.hpp>
 #include <host/plugin/staging.hpp>
-#include <host/plugin/trust.hpp>
-#include <host/plugin/verify.hpp>
 
-#include <openssl/evp.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include <algorithm>
-#include <array>
 #include <atomic>
 #include <cerrno>
-#include <cstring>
 #include <fcntl.h>
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
-#include <vector>
 
 namespace switchyard::host {
 namespace {
 
 namespace fs = std::filesystem;
 using enum RefusalCode;
-
-std::string error_text(int number) {
-  return std::generic_category().message(number);
-}
-
-std::string octal(mode_t mode) {
-  std::string digits;
-  for (unsigned left = mode & 07777U; left != 0; left /= 8) {
-    digits.insert(digits.begin(), static_cast<char>('0' + left % 8));
-  }
-  return '0' + digits;
-}
-
-bool trusted(uid_t owner) noexcept {
-  return owner == 0 || owner == ::geteuid();
-}
-
-/// The directory that holds the open `file`, wherever links have led to.
-std::optional<Refusal> judge_directory(const PluginSource& source, int file) {
-  std::error_code ec;
-  const auto opened = fs::read_symlink("/proc/self/fd/" + std::to_string(file), ec);
-  const auto directory = opened.parent_path();
-
-  struct stat found {};
-
-  if (ec || ::stat(directory.c_str(), &found) != 0) {
-    const auto why = ec ? ec.message() : error_text(errno);
-    return refuse(FileUnreadable, source.plugin, {source.path, why});
-  }
-  if (!trusted(found.st_uid)) {
-    return refuse(
-        DirectoryOwner,
-        source.plugin,
-        {directory.native(), std::to_string(found.st_uid), std::to_string(::geteuid())});
-  }
-  if ((found.st_mode & S_IWOTH) != 0) {
-    return refuse(DirectoryWritable, source.plugin, {directory.native(), octal(found.st_mode)});
-  }
-  const auto named = fs::canonical(fs::absolute(source.path, ec).parent_path(), ec);
-  if (ec) return refuse(FileUnreadable, source.plugin, {source.path, ec.message()});
-  if (directory != named) return refuse(LinkOutside, source.plugin, {source.path, opened.native()});
-  return std::nullopt;
-}
-
-std::optional<Refusal> judge_file(const PluginSource& source, int file) {
-  struct stat found {};
-
-  if (::fstat(file, &found) != 0) {
-    return refuse(FileUnreadable, source.plugin, {source.path, error_text(errno)});
-  }
-  if (!S_ISREG(found.st_mode)) return refuse(NotRegularFile, source.plugin, {source.path});
-  if (!trusted(found.st_uid)) {
-    return refuse(
-        FileOwner,
-        source.plugin,
-        {source.path, std::to_string(found.st_uid), std::to_string(::geteuid())});
-  }
-  if ((found.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-    return refuse(FileWritable, source.plugin, {source.path, octal(found.st_mode)});
-  }
-  if (found.st_size == 0) return refuse(FileEmpty, source.plugin, {source.path});
-  if (static_cast<std::uint64_t>(found.st_size) > kPluginSizeMax) {
-    return refuse(
-        FileTooLarge,
-        source.plugin,
-        {source.path, std::to_string(found.st_size), std::to_string(kPluginSizeMax)});
-  }
-  return std::nullopt;
-}
-
-/// SHA-256 of what passes by.
-class Sha256 {
-public:
-  Sha256() { EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr); }
-
-  void update(const void* bytes, std::size_t size) {
-    EVP_DigestUpdate(context_.get(), bytes, size);
-  }
-
-  [[nodiscard]] std::string hex() {
-    std::array<unsigned char, 32> digest{};
-    EVP_DigestFinal_ex(context_.get(), digest.data(), nullptr);
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    std::string text;
-    for (const auto byte : digest) {
-      text += kDigits[byte >> 4U];
-      text += kDigits[byte & 15U];
-    }
-    return text;
-  }
-
-private:
-  struct Free {
-    void operator()(EVP_MD_CTX* context) const noexcept { EVP_MD_CTX_free(context); }
-  };
-
-  std::unique_ptr<EVP_MD_CTX, Free> context_{EVP_MD_CTX_new()};
-};
 
 /// Writes all of it; 0 or errno.
 int write_all(int to, const char* bytes, std::size_t size) {
@@ -241,64 +135,7 @@ std::optional<Refusal> judge_staging(const std::string& path, uid_t owner) {
   return std::nullopt;
 }
 
-FileDescriptor open_to_read(const std::string& path) {
-  return FileDescriptor{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
-}
-
-/// Gives `take` all of `file`, piece by piece. 0, or errno: EFBIG beyond what a plugin may have.
-int read_through(const FileDescriptor& file, const std::function<void(std::string_view)>& take) {
-  std::vector<char> buffer(std::size_t{256} * 1024);
-  for (std::uint64_t size = 0; size <= kPluginSizeMax;) {
-    const auto got = ::read(file.get(), buffer.data(), buffer.size());
-    if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) return got == 0 ? 0 : errno;
-    take({buffer.data(), static_cast<std::size_t>(got)});
-    size += static_cast<std::uint64_t>(got);
-  }
-  return EFBIG;
-}
-
-boost::system::result<std::string> hash(const FileDescriptor& file) {
-  Sha256 sha256;
-  const auto error = read_through(
-      file, [&](std::string_view piece) { sha256.update(piece.data(), piece.size()); });
-  if (error != 0) return boost::system::error_code{error, boost::system::system_category()};
-  return sha256.hex();
-}
-
-/// Empty when there is none, or none that this user may read.
-OrRefusal<std::string> signature_of(const PluginSource& library) {
-  if (library.signature) return *library.signature;
-  const auto path = library.path + ".sig";
-  const auto file = open_to_read(path);
-  std::array<char, kSignatureSize + 1> bytes{};
-  const auto got = file.open() ? ::read(file.get(), bytes.data(), bytes.size()) : -1;
-  if (got >= 0) return std::string{bytes.data(), static_cast<std::size_t>(got)};
-  if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != EIO) return std::string{};
-  return refuse(FileUnreadable, library.plugin, {path, error_text(errno)});
-}
-
-/// False, too, when one cannot be read.
-bool same_bytes(const std::string& one, const std::string& other) {
-  constexpr std::size_t kPiece = std::size_t{64} * 1024;
-  const auto left = open_to_read(one);
-  const auto right = open_to_read(other);
-  std::vector<char> of_left(kPiece);
-  std::vector<char> of_right(kPiece);
-  for (;;) {
-    const auto got = ::read(left.get(), of_left.data(), kPiece);
-    if (got < 0 || ::read(right.get(), of_right.data(), kPiece) != got) return false;
-    if (got == 0) return true;
-    if (of_left != of_right) return false;
-  }
-}
-
 } // namespace
-
-std::optional<std::string> sha256_of(const std::string& path) {
-  const auto sha256 = hash(open_to_read(path));
-  return sha256 ? std::optional{*sha256} : std::nullopt;
-}
 
 StagedFile::~StagedFile() {
   if (file_.open() && !kept_) ::unlink(path_.c_str());
@@ -379,71 +216,9 @@ void StagingDirectory::Remove::operator()(const std::string* directory) const no
   fs::remove_all(*held, left);
 }
 
-OrRefusal<FileDescriptor> open_library(const PluginSource& source) {
-  FileDescriptor from{::open(source.path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
-  if (!from.open() && errno == ENOENT) {
-    return refuse(FileMissing, source.plugin, {source.path, source.place});
-  }
-  if (!from.open()) {
-    return refuse(FileUnreadable, source.plugin, {source.path, error_text(errno)});
-  }
-  if (auto refusal = judge_file(source, from.get())) return *std::move(refusal);
-  if (auto refusal = judge_directory(source, from.get())) return *std::move(refusal);
-  return from;
-}
-
-std::string read_signature(const std::string& path) {
-  auto signature = signature_of({{}, path, {}});
-  return signature ? *std::move(signature) : std::string{};
-}
-
-OrRefusal<void> judge_library(const PluginSource& library, const PluginConfig& plugin) {
-  const auto file = open_library(library);
-  if (!file) return file.error();
-  std::string text;
-  Sha256 sha256;
-  const auto error = read_through(*file, [&](std::string_view piece) {
-    text += piece;
-    sha256.update(piece.data(), piece.size());
-  });
-  if (error != 0) return refuse(FileUnreadable, plugin.name, {library.path, error_text(error)});
-  const auto signature = plugin.trusted_keys.empty() ? std::string{} : signature_of(library);
-  if (!signature) return signature.error();
-  const auto bytes = std::as_bytes(std::span{text});
-  const auto trusted = judge_trust(
-      plugin.name,
-      {library.path, bytes, sha256.hex(), *signature},
-      {plugin.sha256, library.place, plugin.trusted_keys});
-  if (!trusted) return trusted;
-  const auto verified = verify_plugin(plugin.name, library.path, bytes, plugin.isolation);
-  if (!verified) return verified.error();
-  return {};
-}
-
-bool says_nothing_of_the_file(const Refusal& refusal) noexcept {
-  return refusal.code == FileUnreadable || refusal.code == KeyUnusable;
-}
-
-OrRefusal<std::string> sha256_if_trusted(
-    const std::string& path, const PluginConfig& plugin, const std::vector<HashedFile>& likely) {
-  const PluginSource library{plugin.name, path, {}};
-  const auto file = open_library(library);
-  if (!file) return file.error();
-  if (!plugin.trusted_keys.empty()) {
-    if (const auto judged = judge_library(library, plugin); !judged) return judged.error();
-  }
-  const auto same = std::ranges::find_if(
-      likely, [&](const HashedFile& known) { return same_bytes(path, known.path); });
-  if (same != likely.end()) return same->sha256;
-  const auto sha256 = hash(*file);
-  if (!sha256) return refuse(FileUnreadable, plugin.name, {path, sha256.error().message()});
-  return *sha256;
-}
-
 OrRefusal<StagedFile> StagingDirectory::stage(const PluginSource& source) {
-  const auto opened = open_library(source);
-  if (!opened) return opened.error();
-  const auto& from = *opened;
+  const auto from = open_library(source);
+  if (!from) return from.error();
 
   if (!temporary_) ::mkdir(path_.c_str(), 0700); // somebody may have tidied data_dir
   auto [to, path] = make_file(path_);
@@ -455,21 +230,16 @@ OrRefusal<StagedFile> StagingDirectory::stage(const PluginSource& source) {
   // It may have been mounted anew; the loader's word for that would be held against the plugin.
   if (!lets_code_run(path_)) return refuse(StagingNoExec, source.plugin, {path_});
 
-  Sha256 sha256;
-  std::vector<char> buffer(std::size_t{256} * 1024);
-  for (;;) {
-    const auto got = ::read(from.get(), buffer.data(), buffer.size());
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return refuse(FileUnreadable, source.plugin, {source.path, error_text(errno)});
-    if (got == 0) break;
-    const auto bytes = static_cast<std::size_t>(got);
-    copy.size_ += bytes;
-    if (copy.size_ > kPluginSizeMax) return failed(EFBIG);
-    sha256.update(buffer.data(), bytes);
-    if (const auto error = write_all(copy.file_.get(), buffer.data(), bytes)) return failed(error);
-  }
+  int unwritten = 0;
+  auto sha256 = read_and_hash(*from, [&](std::string_view piece) {
+    if (unwritten == 0) unwritten = write_all(copy.file_.get(), piece.data(), piece.size());
+    copy.size_ += piece.size();
+  });
+  if (unwritten != 0) return failed(unwritten);
+  if (!sha256)
+    return refuse(FileUnreadable, source.plugin, {source.path, sha256.error().message()});
   if (::fchmod(copy.file_.get(), 0500) != 0) return failed(errno);
-  copy.sha256_ = sha256.hex();
+  copy.sha256_ = *std::move(sha256);
   copy.signature_ = source.signature ? *source.signature : read_signature(source.path);
   return copy;
 }

@@ -1,22 +1,17 @@
 #pragma once
 
-#include <host/config/config.hpp>
 #include <host/plugin/file_descriptor.hpp>
 #include <host/plugin/refusal.hpp>
+#include <host/plugin/source.hpp>
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace switchyard::host {
-
-/// No plugin is larger than this; in bytes.
-inline constexpr std::uint64_t kPluginSizeMax = std::uint64_t{1} << 30;
 
 /// Our private copy of a plugin: the only file of it that is ever mapped, so that nobody can change
 /// running code. Removed on destruction, unless kept; a copy that a process uses is locked (flock),
@@ -80,46 +75,6 @@ private:
   int error_ = 0;
 };
 
-/// Where the file of a plugin is, as the operator named it.
-struct PluginSource {
-  std::string plugin; ///< name in plugins.toml
-  std::string path;
-  std::string place; ///< "plugins.toml:12"
-  std::optional<std::string>
-      signature{}; ///< that came with it before; nothing: what is in path.sig
-};
-
-/// Opens the file, if it is one that may be taken.
-[[nodiscard]] OrRefusal<FileDescriptor> open_library(const PluginSource& source);
-
-/// The signature beside a file; empty when there is none.
-[[nodiscard]] std::string read_signature(const std::string& path);
-
-/// Whether the library can be `plugin`, as far as verify_plugin sees.
-[[nodiscard]] OrRefusal<void>
-judge_library(const PluginSource& library, const PluginConfig& plugin);
-
-/// True when the file, its signature or a key could not be read, as for want of descriptors: the
-/// file may be sound, and nothing is to be forgotten for it.
-[[nodiscard]] bool says_nothing_of_the_file(const Refusal& refusal) noexcept;
-
-/// SHA-256 of a file in hex, lower case; nothing when it cannot be read. For comparisons: what is
-/// taken is judged by its copy.
-[[nodiscard]] std::optional<std::string> sha256_of(const std::string& path);
-
-/// A file of ours whose sha256 is known.
-struct HashedFile {
-  std::string path;
-  std::string sha256;
-};
-
-/// As sha256_of(), unless a start would not take it from there as `plugin`, for where it is or for
-/// its signature. It is compared with the `likely` ones first, which is much faster.
-[[nodiscard]] OrRefusal<std::string> sha256_if_trusted(
-    const std::string& path,
-    const PluginConfig& plugin,
-    const std::vector<HashedFile>& likely = {});
-
 /// Where copies are kept: ours alone (0700), in a directory in which no stranger may rename it, and
 /// on a file system that lets code run.
 class StagingDirectory {
@@ -134,9 +89,7 @@ public:
   /// may be another user than the one that serves it. Root may try for anybody.
   [[nodiscard]] static OrRefusal<void> judge(const std::string& data_dir);
 
-  /// Copies the file of a plugin: regular, owned by root or us, writable by its owner alone, in a
-  /// directory of which the same holds except that its group may write to it, and not elsewhere by
-  /// a symbolic link. All of it is asked of the open file, so that nobody changes it in between.
+  /// Copies the file of a plugin, as open_library() takes it.
   [[nodiscard]] OrRefusal<StagedFile> stage(const PluginSource& source);
 
   [[nodiscard]] const std::string& path() const noexcept { return path_; }

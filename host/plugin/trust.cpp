@@ -9,7 +9,6 @@
 #include <cstdio>
 #include <fcntl.h>
 #include <memory>
-#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -41,12 +40,12 @@ using ReadPem = EVP_PKEY* (*)(std::FILE*, EVP_PKEY**, pem_password_cb*, void*);
 boost::system::result<Key, std::string>
 read_key(const std::string& path, ReadPem read, const char* kind) {
   const int opened = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-  if (opened < 0) return std::generic_category().message(errno);
+  if (opened < 0) return error_text(errno);
   const std::unique_ptr<std::FILE, Free> file{::fdopen(opened, "r")};
 
   struct stat found {};
 
-  if (!file || ::fstat(opened, &found) != 0) return std::generic_category().message(errno);
+  if (!file || ::fstat(opened, &found) != 0) return error_text(errno);
   if (!S_ISREG(found.st_mode)) return std::string{"it is no regular file"};
   if (found.st_uid != 0 && found.st_uid != ::geteuid())
     return "it belongs to user " + std::to_string(found.st_uid);

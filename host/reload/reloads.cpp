@@ -1,7 +1,7 @@
 #include <host/config/parse.hpp>
 #include <host/config/rules.hpp>
 #include <host/plugin/plugin_set.hpp>
-#include <host/plugin/staging.hpp>
+#include <host/plugin/source.hpp>
 #include <host/plugin/verify.hpp>
 #include <host/reload/difference.hpp>
 #include <host/reload/overlap.hpp>

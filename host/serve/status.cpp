@@ -1,4 +1,4 @@
-#include <host/plugin/staging.hpp>
+#include <host/plugin/source.hpp>
 #include <host/serve/server.hpp>
 #include <host/serve/totals.hpp>
 #include <host/swap/unloading.hpp>

@@ -2,7 +2,7 @@
 #include <host/file/read_directory.hpp>
 #include <host/file/read_file.hpp>
 #include <host/plugin/generations.hpp>
-#include <host/plugin/staging.hpp>
+#include <host/plugin/source.hpp>
 #include <host/plugin/verify.hpp>
 #include <host/swap/hand_over.hpp>
 #include <host/swap/swap_records.hpp>
@@ -470,7 +470,7 @@ std::optional<std::string> SwapRecords::make_copies() {
           record.before.reset();
       }
     } else if (error != 0) {
-      problem = copy + " cannot be made: " + std::generic_category().message(error);
+      problem = copy + " cannot be made: " + error_text(error);
       owed_.emplace(copy, original);
     }
   }

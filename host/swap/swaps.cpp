@@ -1,5 +1,5 @@
 #include <host/plugin/plugin_set.hpp>
-#include <host/plugin/staging.hpp>
+#include <host/plugin/source.hpp>
 #include <host/plugin/verify.hpp>
 #include <host/services/services.hpp>
 #include <host/swap/admission.hpp>

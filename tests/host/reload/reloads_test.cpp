@@ -1,7 +1,7 @@
 // Real plugins of a file that changes; what loops and listeners would do is left out.
 #include <host/config/parse.hpp>
 #include <host/plugin/plugin_set.hpp>
-#include <host/plugin/staging.hpp>
+#include <host/plugin/source.hpp>
 #include <host/reload/reloads.hpp>
 #include <host/swap/admission.hpp>
 #include <host/swap/swap_records.hpp>
