@@ -435,9 +435,12 @@ void StandIn::note_health(const Answer& answer) {
 
 void StandIn::restart() {
   restart_at_.reset();
-  const auto until = Clock::now() + limit_;
+  auto until = Clock::now() + limit_;
   auto answer = begin(until);
   for (const auto function : {Function::Start, Function::Activate}) {
+    // Each call has the limit, as at first; but who waits for this thread has only one.
+    if (const std::lock_guard lock{mutex_}; wish_ == nullptr && !leave_)
+      until = Clock::now() + limit_;
     if (answer.status == SY_OK) answer = exchange({function}, until);
   }
   if (answer.status != SY_OK) {

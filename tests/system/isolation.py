@@ -350,7 +350,7 @@ class Versions(VersionCase):
     """The plugin of swapped/ in a process of its own."""
 
     INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_fail_in_init", "swapped_hang_in_init", "swapped_shout_in_init", "swapped_unwell",
-                 "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve")
+                 "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve", "swapped_slow_to_begin")
 
     def write(self, host=(), limits=(), swap=(), **settings):
         settings = {"library": self.good, "isolation": "process", **settings}
@@ -531,6 +531,13 @@ class Versions(VersionCase):
         process.wait_for_line(r"plugin.swapped: switchyard: crashed signal=4 \(SIGILL\) thread=loop-\d+ in plugin swapped generation 1\b.*sha256[= ][0-9a-f]{8}")
         process.wait_for_line(r'plugin.swapped: process ended pid=\d+ connections=1 reason="signal 4 \(Illegal instruction\)"')
         process.wait_for_line(r"plugin.swapped: process started again")
+        process.stop()
+
+    def test_each_call_of_a_restart_has_the_time_that_it_had_at_first(self):
+        self.write(library=self.directory / "swapped_slow_to_begin.so", limits={"control_timeout": "3s"})
+        process = self.start()
+        self.kill_and_see_it_back()
+        self.assertEqual(self.says(), b"slow_to_begin\n")
         process.stop()
 
     def test_one_that_does_not_start_is_refused_as_in_the_server(self):

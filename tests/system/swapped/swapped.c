@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -80,8 +81,16 @@ static sy_status install_name(const sy_host* host, sy_error* error) {
 }
 #endif
 
+/* Before each of init, start and activate. */
+static void take_its_time(void) {
+#if defined(SLOW_TO_BEGIN)
+  (void)poll(NULL, 0, 1200);
+#endif
+}
+
 static sy_status init(const sy_host* host, sy_string config, sy_instance** made, sy_error* error) {
   (void)host, (void)config;
+  take_its_time();
 #if defined(CRASH_IN_INIT)
   raise(SIGKILL); /* a sanitizer makes an exit of the others */
 #elif defined(FAIL_IN_INIT)
@@ -104,11 +113,13 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
 
 static sy_status start(sy_instance* instance, sy_error* error) {
   (void)instance, (void)error;
+  take_its_time();
   return SY_OK;
 }
 
 static sy_status activate(sy_instance* instance, sy_error* error) {
   (void)instance, (void)error;
+  take_its_time();
 #if defined(CRASH_IN_ACTIVATE)
   raise(SIGKILL);
 #elif defined(TRAP_IN_ACTIVATE)
