@@ -331,6 +331,10 @@ constexpr std::array kSentences{
         "has no version to go back to: {} cannot go on from what {} writes; swap to a version that "
         "can"},
     Sentence{
+        StepBack,
+        "version {} cannot go on from what {} (sha256 {}) has written: install that; or, with its "
+        "data of before the swap, start the server with {}/swapped.json aside"},
+    Sentence{
         KeptChanged,
         "has no version to go back to: the copy of {} is not what it was; swap to {} by name, if "
         "that is still there"},

@@ -132,6 +132,7 @@ enum class RefusalCode : std::uint8_t {
   NotReloaded,
   NothingToTakeBack,
   NoWayBack,
+  StepBack,
   KeptChanged,
   NothingToCallOff,
   Count

@@ -291,6 +291,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
     if (serving.state() != PluginState::Serving) {
       warnings_.push_back(
           "plugin " + wanted.name + " does not serve; \"switchyard plugin swap " + wanted.name +
+          (wanted.swapped.empty() ? "" : ' ' + wanted.swapped) +
           "\" tries it again, or says why it takes a restart");
       return std::nullopt;
     }
@@ -397,6 +398,8 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
     OrRefusal<void> fits;
     if (!fresh.tried) fits = may_overlap(*fresh.generation, asked_for, plugins_.removed, plugins());
     if (fits) fits = plan_hand_over(fresh);
+    if (fits)
+      fits = reloads_.around.plugins.records.no_step_back(fresh.name(), fresh.generation->sha256());
     if (auto fault = at(*fresh.wanted, fits)) return fault;
     if (auto losses = foresee_losses(*fresh.plugin, plugins().dispatch()->routes, routes_))
       warnings_.push_back(*std::move(losses));
@@ -529,9 +532,9 @@ void Reloads::Reload::leave() {
   for (const auto& plugin : named_)
     around.records.named(plugin);
   for (const auto& plugin : plugins_.removed)
-    around.records.discard(plugin);
+    around.records.removed(plugin);
   for (const auto& fresh : fresh_) { // it may have been taken out while no server ran
-    if (fresh.joins) around.records.discard(fresh.name());
+    if (fresh.joins) around.records.added(fresh.name(), fresh.generation->sha256());
   }
   std::vector<Generations*> parting; // sweep() may come in between
   for (const auto& plugin : around.plugins.parting())

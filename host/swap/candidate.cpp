@@ -4,6 +4,7 @@
 #include <host/swap/candidate.hpp>
 #include <host/swap/flip.hpp>
 #include <host/swap/hand_over.hpp>
+#include <host/swap/swap_records.hpp>
 #include <host/swap/trial.hpp>
 
 #include <algorithm>
@@ -19,11 +20,13 @@ constexpr int kHealthChecks = 3;
 
 } // namespace
 
-OrRefusal<void> may_follow(const Generations& plugin, const PluginSet& plugins, bool with_canary) {
+OrRefusal<void>
+may_follow(const SwapSurroundings& around, const Generations& plugin, bool with_canary) {
   auto fits = with_canary ? Canary::possible(plugin) : OrRefusal<void>{};
   if (fits && HandOver::needed(plugin)) fits = HandOver::possible(plugin);
+  if (fits) fits = around.records.no_step_back(plugin.name(), plugin.candidate()->sha256());
   // Last: the file of another plugin would be told to give its protocols other names.
-  return fits ? plugins.fits(plugin) : fits;
+  return fits ? around.plugins.fits(plugin) : fits;
 }
 
 OrRefusal<void> stays_registrar(const Generations& plugin) {

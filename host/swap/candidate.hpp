@@ -10,12 +10,11 @@ namespace switchyard::host {
 class Generations;
 class HandOver;
 class Instance;
-class PluginSet;
 
 /// Whether the candidate of `plugin`, which is verified, can follow the one that serves, and has a
-/// place among `plugins`.
+/// place among the others.
 [[nodiscard]] OrRefusal<void>
-may_follow(const Generations& plugin, const PluginSet& plugins, bool with_canary);
+may_follow(const SwapSurroundings& around, const Generations& plugin, bool with_canary);
 
 /// Refuses a candidate with which what is registered with the one that serves would be bound
 /// nowhere.

@@ -51,7 +51,7 @@ OrRefusal<json::object> plan_swap(
     bool with_canary) {
   auto& fresh = plugin.prepare(plugin.file(library));
   auto judged = fresh.verify();
-  if (judged) judged = may_follow(plugin, around.plugins, with_canary);
+  if (judged) judged = may_follow(around, plugin, with_canary);
   if (judged) judged = stays_registrar(plugin);
   if (judged) judged = try_out(around, around.config.swap, fresh);
   const auto to = brief(fresh);

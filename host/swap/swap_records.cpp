@@ -188,18 +188,23 @@ std::vector<std::string> SwapRecords::steps_back(const Config& config) const {
   std::vector<std::string> sentences;
   for (const auto& plugin : config.plugins) {
     const auto found = records_.find(plugin.name);
-    if (found == records_.end()) continue;
-    const auto& record = found->second;
-    if (!record.one_way || !record.before ||
-        sha256_of(host::source_of(config.host, plugin)) != record.before->sha256)
-      continue;
-    sentences.push_back(
-        "plugin " + plugin.name + ": version " + record.before->version +
-        " cannot go on from what " + record.now.version + " (sha256 " + short_hash(record.now) +
-        ") has written: install that; or, with its data of before the swap, move " + data_dir_ +
-        "/swapped.json aside");
+    if (found == records_.end() || !found->second.one_way) continue;
+    const auto sha256 = sha256_of(host::source_of(config.host, plugin));
+    if (const auto judged = no_step_back(plugin.name, sha256.value_or("")); !judged)
+      sentences.push_back(judged.error().text);
   }
   return sentences;
+}
+
+OrRefusal<void> SwapRecords::no_step_back(std::string_view plugin, std::string_view sha256) const {
+  const auto found = records_.find(plugin);
+  if (found == records_.end()) return {};
+  const auto& record = found->second;
+  if (!record.one_way || !record.before || record.before->sha256 != sha256) return {};
+  return refuse(
+      RefusalCode::StepBack,
+      plugin,
+      {record.before->version, record.now.version, short_hash(record.now), data_dir_});
 }
 
 void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& problems) const {
@@ -235,8 +240,8 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
     about += ": it is quarantined and " + record.before->version + " (sha256 " +
              short_hash(*record.before) + ") is used; the next plugin swap lifts that";
   } else if (record.one_way && record.before) {
-    about += ": it is started again, for " + record.before->version +
-             " cannot go on from what it writes";
+    sentence += ": it is started again, for " + record.before->version +
+                " cannot go on from what it writes";
   }
   save();
   return about;
@@ -309,7 +314,12 @@ std::string SwapRecords::committed(
   untried_.erase(plugin.name());
   const auto& serving = plugin.serving();
   const auto configured = configured_sha256(host, plugin.config(), {&serving, before});
-  if (before != nullptr && before->sha256() == serving.sha256()) {
+  const auto known = records_.find(plugin.name());
+  // Where nothing served, the version in use may have failed at the start.
+  const auto again = before != nullptr ? before->sha256() == serving.sha256()
+                                       : known != records_.end() &&
+                                             in_use(known->second).sha256 == serving.sha256();
+  if (again) {
     committed_again(serving, configured);
   } else {
     SwapRecord record{
@@ -392,6 +402,18 @@ void SwapRecords::named(std::string_view plugin) {
   if (found->second.quarantined) return discard(plugin);
   found->second.now.configured = true;
   save();
+}
+
+void SwapRecords::removed(std::string_view plugin) {
+  const auto found = records_.find(plugin);
+  if (found != records_.end() && !found->second.one_way) discard(plugin);
+}
+
+void SwapRecords::added(std::string_view plugin, std::string_view sha256) {
+  const auto found = records_.find(plugin);
+  if (found == records_.end()) return;
+  if (found->second.one_way && found->second.now.sha256 == sha256) return named(plugin);
+  discard(plugin);
 }
 
 void SwapRecords::discard(std::string_view plugin) {

@@ -48,6 +48,10 @@ public:
   /// A sentence for each plugin whose one-way swap a start with the overlaid `config` would undo.
   [[nodiscard]] std::vector<std::string> steps_back(const Config& config) const;
 
+  /// Refuses the very bytes that the last swap of `plugin` has left one way.
+  [[nodiscard]] OrRefusal<void>
+  no_step_back(std::string_view plugin, std::string_view sha256) const;
+
   /// Adds to `problems`, which keep a server with the overlaid `config` from starting, how to start
   /// without what was swapped in: if anything was, and they are about plugins.
   void add_way_out(const Config& config, std::vector<std::string>& problems) const;
@@ -93,8 +97,10 @@ public:
   /// plugins.toml names the version that is in use, now.
   void named(std::string_view plugin);
 
-  /// plugins.toml holds again for a plugin of this name.
-  void discard(std::string_view plugin);
+  /// A reload has taken a plugin of this name out, or added one with `sha256`: plugins.toml holds
+  /// again. But its data may have stayed: a one-way swap is remembered until other bytes come.
+  void removed(std::string_view plugin);
+  void added(std::string_view plugin, std::string_view sha256);
 
   /// A warning for who brings the bytes of a quarantined version again; the cause may have gone.
   [[nodiscard]] std::optional<std::string>
@@ -120,6 +126,7 @@ private:
 
   /// `configured`: the sha256 of the file that plugins.toml names.
   KeptVersion keep(const Instance& generation, std::string_view configured);
+  void discard(std::string_view plugin);
   void committed_again(const Instance& serving, std::string_view configured);
   [[nodiscard]] bool goes_back(const Instance& serving) const;
   [[nodiscard]] std::string plugin_in_place(std::string_view plugin) const;

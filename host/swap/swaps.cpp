@@ -221,7 +221,7 @@ OrRefusal<void> Swaps::Swap::perform() {
       if (auto busy = busy_relative(plugin_.name(), swaps_.related(plugin_))) return *busy;
     }
     exclusive_ = HandOver::needed(plugin_);
-    return may_follow(plugin_, swaps_.around.plugins, canary_.has_value());
+    return may_follow(swaps_.around, plugin_, canary_.has_value());
   }
   case SwapPhase::Probe:
     tried_ = true;

@@ -2,6 +2,7 @@
 """A plugin that holds what a second instance cannot, swapped under load: its counter neither skips nor repeats."""
 
 import concurrent.futures
+import fcntl
 import json
 import pathlib
 import shutil
@@ -20,6 +21,7 @@ EXCLUSIVE = 65
 CLIENTS = 4
 PAUSE = 0.002  # seconds between two connections of a client
 SWAPS = 100 if SOAK else 5 if SANITIZED else 10
+STEP_BACK = "cannot go on from what .* has written.*swapped.json aside"
 
 
 def ask(address, tls=None):
@@ -263,7 +265,39 @@ class Exclusive(unittest.TestCase):
             kept.chmod(0o700)
             kept.write_bytes(kept.read_bytes() + b"\0")
             for word in ("check", "serve"):
-                self.assertRegex(command(word, "--config", server.file, expected=1), "cannot go on from what .* has written.*swapped.json aside")
+                self.assertRegex(command(word, "--config", server.file, expected=1), STEP_BACK)
+
+    def test_nor_does_a_start_at_which_the_new_version_fails(self):
+        with self.server() as server:
+            self.swap(server, "one_way")
+            Process.stop(server)
+            server.file.write_text(server.file.read_text().replace("[host]\n", '[host]\non_plugin_failure = "continue"\n'))
+            with (self.directory / "counter").open() as held:
+                fcntl.flock(held, fcntl.LOCK_EX)
+                again = Process([BINARY, "serve", "--config", server.file])
+                self.addCleanup(again.kill)
+                again.wait_for_line(r"\bready\b")
+            for words in (["plugin", "swap", "exclusive"], ["plugin", "swap", "exclusive", "--dry-run"], ["reload", "--discard"]):
+                self.assertRegex(command(*words, "--socket", server.socket, expected=1), STEP_BACK)
+            command("reload", "--keep", "--socket", server.socket)
+            advice = again.wait_for_line(r'does not serve; "switchyard (.*)" tries it again')[1]
+            command(*advice.split(), "--socket", server.socket)
+            self.assertTrue(server.status()["ready"])
+            self.assertIn("cannot go on from what", command("plugin", "rollback", "exclusive", "--socket", server.socket, expected=1))
+            again.stop()
+
+    def test_nor_does_it_to_take_the_plugin_out_and_in(self):
+        with self.server() as server:
+            self.swap(server, "one_way")
+            with_it = server.file.read_text()
+            server.file.write_text(with_it.partition("[plugin.")[0])
+            command("reload", "--socket", server.socket)
+            server.wait_for_line(r"plugin\.exclusive: unloaded .*generation=2")
+            server.file.write_text(with_it)
+            self.assertRegex(command("reload", "--socket", server.socket, expected=1), STEP_BACK)
+            server.file.write_text(with_it.replace("exclusive_good.so", "exclusive_one_way.so"))
+            command("reload", "--socket", server.socket)
+            self.assertIn("cannot go on from what", command("plugin", "rollback", "exclusive", "--socket", server.socket, expected=1))
 
     def test_one_that_hangs_while_it_lets_go_serves_no_more(self):
         with self.server() as server:
