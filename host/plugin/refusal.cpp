@@ -295,8 +295,8 @@ constexpr std::array kSentences{
     Sentence{TakenBack, "generation {} was taken back"},
     Sentence{
         TakenBackAlready,
-        "generation {} has been taken back already, and version {} serves: nothing was done; the "
-        "same command once more goes back further"},
+        "the swap to version {} has been taken back already, and version {} serves: nothing was "
+        "done; the same command once more goes back further"},
     Sentence{
         NothingSoundBehind,
         "is not taken back: the process of generation {} has ended ({}) and is not back: try "

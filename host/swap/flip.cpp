@@ -163,7 +163,7 @@ bool flip_back(const SwapSurroundings& around, Generations& plugin) {
 }
 
 void revert(const SwapSurroundings& around, Generations& plugin) {
-  put_in_place(around, plugin, around.records.taken_back(plugin.name()));
+  put_in_place(around, plugin, around.records.taken_back(plugin.config(), around.config.host));
 }
 
 void commit(

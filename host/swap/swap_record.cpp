@@ -59,6 +59,7 @@ std::string to_text(const SwapRecordMap& records) {
     if (record.on_trial) object["on_trial"] = to_json(*record.on_trial);
     if (record.rolled_back) object["rolled_back"] = true;
     if (record.one_way) object["one_way"] = true;
+    if (!record.undone.empty()) object["undone"] = record.undone;
     plugins[plugin] = std::move(object);
   }
   return json::serialize(json::object{{"plugins", std::move(plugins)}}) + '\n';
@@ -87,6 +88,7 @@ boost::system::result<SwapRecordMap, std::string> parse_swap_records(std::string
     record.on_trial = read_version(object, "on_trial");
     static_cast<void>(read(object, "rolled_back", record.rolled_back)); // when it is there
     static_cast<void>(read(object, "one_way", record.one_way));
+    static_cast<void>(read(object, "undone", record.undone));
     if (record.quarantined && !record.before) return wrong;
     records.emplace(name, std::move(record));
   }

@@ -31,6 +31,7 @@ struct SwapRecord {
   std::optional<KeptVersion> on_trial{}; ///< from its start to the end of its rollback window
   bool rolled_back = false; ///< the operator has left `before` for `now`: no crash leads back there
   bool one_way = false; ///< `before` cannot go on from what `now` writes: nothing leads back there
+  std::string undone{}; ///< the version that was taken back unasked, until a rollback has been told
 
   friend bool operator==(const SwapRecord&, const SwapRecord&) = default;
 };

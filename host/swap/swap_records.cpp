@@ -29,6 +29,11 @@ std::string short_hash(const KeptVersion& version) {
   return version.sha256.substr(0, 16);
 }
 
+std::string about(const std::string& plugin, const KeptVersion& version) {
+  return "plugin " + plugin + ": version " + version.version + " (sha256 " + short_hash(version) +
+         ')';
+}
+
 std::string times(std::uint32_t count) {
   return std::to_string(count) + (count == 1 ? " time" : " times");
 }
@@ -148,8 +153,15 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
 
 std::vector<std::string> SwapRecords::overlay(Config& config) {
   std::vector<std::string> sentences;
-  for (const auto& plugin : config.plugins)
-    static_cast<void>(taken_back(plugin.name)); // the process has ended within the window
+  for (const auto& plugin : config.plugins) {
+    const auto found = records_.find(plugin.name);
+    if (found == records_.end() || !found->second.on_trial) continue;
+    const auto tried = *found->second.on_trial;
+    sentences.push_back(
+        about(plugin.name, tried) + " has not come to the end of its trial, and is not started");
+    static_cast<void>(taken_back(plugin, config.host));
+    exchange_undone(plugin.name, tried.version);
+  }
   for (auto& plugin : config.plugins) {
     const auto found = records_.find(plugin.name);
     if (found == records_.end()) continue;
@@ -164,18 +176,17 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
       if (own && *own != record.now.sha256) unused_.insert(plugin.name);
       continue;
     }
-    const auto about = "plugin " + plugin.name + ": version " + in_use(record).version +
-                       " (sha256 " + short_hash(in_use(record)) + ')';
+    const auto used = about(plugin.name, in_use(record));
     if (const auto why = outdated(record, plugin); !why.empty()) {
       sentences.push_back(
-          about + ", which plugin swap has brought, is not used any more: " + why +
+          used + ", which plugin swap has brought, is not used any more: " + why +
           (record.quarantined ? "; so no quarantine holds, and what plugins.toml says is started"
                               : ""));
       unused_.insert(plugin.name);
     } else {
       const auto crashes = record.quarantined && own == record.now.sha256;
       sentences.push_back(
-          about + " is started in the place of \"" + plugin.library + "\", as " + data_dir_ +
+          used + " is started in the place of \"" + plugin.library + "\", as " + data_dir_ +
           "/swapped.json says; \"switchyard plugin swap " + plugin.name + "\" goes back to that" +
           (crashes ? ", which was quarantined for crashing the server" : ""));
       plugin.swapped = in_place(record);
@@ -233,18 +244,17 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
   const auto known = record;
   const auto quarantined = count_crash(record, crash);
   if (record == known) return std::nullopt;
-  auto about = "plugin " + crash.plugin + ": version " + record.now.version + " (sha256 " +
-               short_hash(record.now) + "), which plugin swap has brought, has crashed " +
-               times(record.crashes);
+  auto sentence = about(crash.plugin, record.now) +
+                  ", which plugin swap has brought, has crashed " + times(record.crashes);
   if (quarantined) {
-    about += ": it is quarantined and " + record.before->version + " (sha256 " +
-             short_hash(*record.before) + ") is used; the next plugin swap lifts that";
+    sentence += ": it is quarantined and " + record.before->version + " (sha256 " +
+                short_hash(*record.before) + ") is used; the next plugin swap lifts that";
   } else if (record.one_way && record.before) {
     sentence += ": it is started again, for " + record.before->version +
                 " cannot go on from what it writes";
   }
   save();
-  return about;
+  return sentence;
 }
 
 /// The next save() makes its copy.
@@ -297,16 +307,28 @@ void SwapRecords::withdrawn(const std::string& plugin) {
   save();
 }
 
-std::string SwapRecords::taken_back(std::string_view plugin) {
-  untried_.erase(std::string{plugin});
-  const auto found = records_.find(plugin);
+std::string SwapRecords::taken_back(const PluginConfig& plugin, const HostConfig& host) {
+  untried_.erase(plugin.name);
+  const auto found = records_.find(plugin.name);
   if (found != records_.end() && found->second.on_trial) {
-    found->second.on_trial.reset();
-    const auto& record = found->second;
+    auto& record = found->second;
+    // It may have been installed while it was tried.
+    if (record.now.configured && configured_sha256(host, plugin) == record.on_trial->sha256)
+      record.now.configured = false;
+    record.on_trial.reset();
     if (record.now.configured && !record.before) records_.erase(found); // it was for the trial
     save();
   }
-  return plugin_in_place(plugin);
+  return plugin_in_place(plugin.name);
+}
+
+std::string SwapRecords::exchange_undone(std::string_view plugin, std::string version) {
+  const auto found = records_.find(plugin);
+  if (found == records_.end() || !found->second.before) return {};
+  const auto changes = found->second.undone != version;
+  found->second.undone.swap(version);
+  if (changes) save();
+  return version;
 }
 
 std::string SwapRecords::committed(
@@ -346,6 +368,7 @@ void SwapRecords::committed_again(const Instance& serving, std::string_view conf
   const auto version = keep(serving, configured);
   auto& record =
       records_.try_emplace(plugin, SwapRecord{.now = version, .before = {}}).first->second;
+  record.undone.clear();
   if (is_configured) return named(plugin);
   if (to_stay && !record.quarantined) record.now.configured = false;
   save();

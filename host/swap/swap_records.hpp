@@ -76,7 +76,11 @@ public:
 
   /// It was not good: what was before it is in use again. Returns as committed() what is in the
   /// place of the plugin's library: an upgrade may have exchanged that.
-  std::string taken_back(std::string_view plugin);
+  std::string taken_back(const PluginConfig& plugin, const HostConfig& host);
+
+  /// Notes the `version` that was taken back unasked; empty: the operator knows what serves.
+  /// Returns the note before. A plugin without a version to go back to has none.
+  std::string exchange_undone(std::string_view plugin, std::string version);
 
   /// The generation that serves stays, and follows `before` (null: nothing that served), from which
   /// the operator may have `rolled_back`. Returns what is in the place of the plugin's library now:

@@ -81,16 +81,9 @@ std::int64_t since(Clock::time_point begin) {
 } // namespace
 
 struct Swaps::State {
-  /// A generation that had clients and was taken back unasked, and the one that served then.
-  struct Undone {
-    std::uint32_t generation;
-    std::uint32_t instead;
-  };
-
   SwapSurroundings around;
   std::map<const Generations*, std::shared_ptr<Swap>> current{};
   std::map<const Generations*, json::object> outcomes{};
-  std::map<const Generations*, Undone> undone{};
   bool held = false;                                                  ///< by a reload
   std::shared_ptr<const int> wanted = std::make_shared<const int>(0); ///< null: the server ends
 
@@ -328,7 +321,6 @@ void Swaps::Swap::report_canary() {
 void Swaps::Swap::open_window() {
   const auto watched = plugin_.warm() != nullptr && !exclusive_ && !rollback_;
   const auto window = watched ? swaps_.around.config.swap.window : std::chrono::milliseconds{0};
-  swaps_.undone.erase(&plugin_);
   const auto known = swaps_.around.records.held_against(plugin_.name(), plugin_.serving().sha256());
   // The disk knows it before the operator does.
   has_window_ = window.count() != 0;
@@ -485,8 +477,8 @@ void Swaps::Swap::end(const Refusal& why) {
       {"generation", generation_},
       {"version", version_},
       {"why", bad || verdict_.empty() ? why.text : verdict_}};
-  if (bad && judged_ && why.code != TakenBack)
-    swaps_.undone[&plugin_] = {generation_, plugin_.serving().generation()};
+  if (bad && judged_)
+    swaps_.around.records.exchange_undone(plugin_.name(), why.code == TakenBack ? "" : version_);
   for (const auto& leaving : plugin_.leaving()) { // one that was given up does not depart
     if (leaving->generation() == generation_) swaps_.note_forced(plugin_, *leaving);
   }
@@ -687,12 +679,10 @@ ControlReply Swaps::go_back(const Generations& plugin) {
   const auto before = s.around.records.before(name);
   if (!before) return failure(before.error().text);
   // Who has seen that one go wrong may not have seen it leave.
-  if (const auto undone = s.undone.extract(&plugin);
-      undone && undone.mapped().instead == plugin.serving().generation()) {
-    const auto number = std::to_string(undone.mapped().generation);
-    return failure(
-        refuse(TakenBackAlready, name, {number, plugin.serving().manifest()->version}).text);
-  }
+  const auto undone = s.around.records.exchange_undone(name, "");
+  if (const auto& serving = plugin.serving();
+      !undone.empty() && serving.state() == PluginState::Serving)
+    return failure(refuse(TakenBackAlready, name, {undone, serving.manifest()->version}).text);
   auto reply = swap(name, *before);
   // To where the operator has once come from is a swap as any other, and is watched.
   if (!reply.ended() && !s.around.records.rolled_back(name)) s.current.at(&plugin)->be_rollback();
@@ -742,7 +732,6 @@ void Swaps::restart_users(const Generations& provider) {
 
 void Swaps::forget(const Generations& plugin) {
   state_->outcomes.erase(&plugin);
-  state_->undone.erase(&plugin);
 }
 
 void Swaps::end() {

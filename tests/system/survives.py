@@ -10,9 +10,9 @@ from process import Process, settles
 from versions import VersionCase
 
 
-def begin_canary(case):
-    """Of the file that the configuration names. It gets the next connection."""
-    asks = Process([BINARY, "plugin", "swap", "swapped", "--canary", 1, "--canary-for", "1h", "--socket", case.socket])
+def begin_canary(case, *file):
+    """Of `file`, or of the one that the configuration names. It gets the next connection."""
+    asks = Process([BINARY, "plugin", "swap", "swapped", *file, "--canary", 1, "--canary-for", "1h", "--socket", case.socket])
     case.addCleanup(asks.kill)
     asks.wait_for_line("^canary begun")
 
@@ -139,6 +139,27 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_nor_one_that_is_installed_while_it_is_tried(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        begin_canary(self, self.other)
+        self.install(self.other, self.good.name)
+        self.ask("plugin", "rollback", "swapped")
+        self.ask("reload", "--keep")
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
+    def test_nor_one_of_these_whose_trial_the_server_has_not_outlived(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        begin_canary(self, self.other)
+        self.install(self.other, self.good.name)
+        process.kill()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], before)
+        self.assertRegex(process.log, r"plugin swapped: version 1\.0\.0 .* has not come to the end of its trial")
+        process.stop()
+
     def test_a_reload_makes_the_servers_own_rollback_a_thing_of_the_past(self):
         self.window = "60s"
         self.write()
@@ -165,20 +186,37 @@ class Swapped(VersionCase):
         process.stop()
 
     def test_a_rollback_that_comes_after_the_servers_own_goes_no_further_at_first(self):
-        process = self.start()
-        first = self.plugin()["sha256"]
-        self.swap(self.other)
-        second = self.plugin()["sha256"]
-        self.window = "60s"
-        self.write()
-        self.ask("reload", "--keep")
-        self.ask("plugin", "swap", "swapped", self.directory / "swapped_turns_bad.so")
-        process.wait_for_line("swap rolled back")
-        self.assertIn("generation 3 has been taken back already", self.ask("plugin", "rollback", "swapped", expected=1))
-        self.assertEqual(self.plugin()["sha256"], second)
-        self.ask("plugin", "rollback", "swapped")
-        self.assertEqual(self.plugin()["sha256"], first)
-        process.stop()
+        def turn_bad(process):
+            self.ask("plugin", "swap", "swapped", self.directory / "swapped_turns_bad.so")
+            process.wait_for_line("swap rolled back")
+            return process
+
+        def turn_bad_and_restart(process):
+            turn_bad(process).stop()
+            return self.start()
+
+        def die_in_the_window(process):
+            self.ask("plugin", "swap", "swapped", self.another("third.so"))
+            process.kill()
+            return self.start()
+
+        for undo in (turn_bad, turn_bad_and_restart, die_in_the_window):
+            with self.subTest(undo.__name__):
+                self.window = "0s"
+                self.write()
+                process = self.start()
+                first = self.plugin()["sha256"]
+                self.swap(self.other)
+                second = self.plugin()["sha256"]
+                self.window = "60s"
+                self.write()
+                self.ask("reload", "--keep")
+                process = undo(process)
+                self.assertIn("has been taken back already", self.ask("plugin", "rollback", "swapped", expected=1))
+                self.assertEqual(self.plugin()["sha256"], second)
+                self.ask("plugin", "rollback", "swapped")
+                self.assertEqual(self.plugin()["sha256"], first)
+                process.stop()
 
     def test_there_is_no_way_back_beyond_an_upgrade(self):
         process = self.start()

@@ -24,6 +24,7 @@ TEST(SwapRecords, AreReadAsTheyWereWritten) {
       {"a", swapped()},
       {"c", {.now = swapped().now, .before = swapped().before, .rolled_back = true}},
       {"d", {.now = swapped().now, .before = swapped().before, .one_way = true}},
+      {"e", {.now = swapped().now, .before = swapped().before, .undone = "0.3.0"}},
       {"b", {.now = swapped().now, .before = {}, .crashes = 1, .on_trial = swapped().before}}};
   const auto read = parse_swap_records(to_text(records));
   ASSERT_TRUE(read) << read.error();
