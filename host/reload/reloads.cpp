@@ -253,10 +253,11 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
   for (const auto& plugin : config().plugins) {
     const auto wanted = std::ranges::find(next_.plugins, plugin.name, &PluginConfig::name);
     if (plugin.swapped.empty() || wanted == next_.plugins.end()) continue;
-    const auto sha256 = plugins().find(plugin.name)->serving().sha256();
+    auto sha256 = plugins().find(plugin.name)->serving().sha256();
+    if (sha256.empty()) sha256 = sha256_of(plugin.swapped).value_or(""); // it has failed
     const auto trusted = sha256_if_trusted(source_of(next_.host, *wanted), *wanted);
     const auto configured = trusted ? *trusted : std::string{};
-    if (configured == sha256) {
+    if (trusted && configured == sha256) {
       wanted->swapped = plugin.swapped; // no generation is needed for that
       named_.push_back(plugin.name);
     } else if (swapped_ == Swapped::Keep) {

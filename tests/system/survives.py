@@ -218,6 +218,23 @@ class Swapped(VersionCase):
                 self.assertEqual(self.plugin()["sha256"], first)
                 process.stop()
 
+    def test_is_kept_by_a_reload_while_it_fails_and_the_file_is_missing(self):
+        process = self.start()
+        self.swap(self.other)
+        after = self.plugin()["sha256"]
+        process.stop()
+        self.good.unlink()
+        self.write(host={"on_plugin_failure": "continue"}, config={"refuse": True})
+        process = self.start()
+        self.assertEqual(self.plugin()["state"], "failed")
+        self.assertIn(f"(sha256 {after[:16]}", self.ask("reload", expected=1))
+        self.ask("reload", "--keep")
+        process.stop()
+        self.write()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], after)
+        process.stop()
+
     def test_there_is_no_way_back_beyond_an_upgrade(self):
         process = self.start()
         self.install(self.other, self.good.name)

@@ -52,7 +52,9 @@ static sy_status tell_nice(sy_error* error) {
 #endif
 
 static sy_status check_config(sy_string config, sy_error* error) {
-  (void)config, (void)error;
+  static const char refused[] = "{\"refuse\":true}";
+  if (config.size == sizeof refused - 1 && memcmp(config.data, refused, config.size) == 0)
+    return failure(error, "as it is told");
 #if defined(CRASH_IN_PROBE)
   raise(SIGSEGV);
 #elif defined(NICE_IN_PROBE)
