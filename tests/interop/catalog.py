@@ -148,6 +148,22 @@ class Catalog(Clustered):
         ended = member.server.wait_for_line(r"plugin.catalog: (unloaded generation=1|retained)")
         self.assertEqual(ended[1], "unloaded generation=1")
 
+    def test_nor_does_it_wait_for_the_disk_of_a_snapshot(self):
+        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
+            (member,) = self.cluster(1)
+        until(member.serves, "a leader")
+        directory = pathlib.Path(member.plugins["raft"]["config"]["data_dir"])
+        os.mkfifo(directory / "still")
+        with concurrent.futures.ThreadPoolExecutor(1) as beside:
+            taken = beside.submit(command, "cluster", "snapshot", "--socket", member.server.socket)
+            try:
+                until(lambda: any(file.stat().st_size > 1000 for file in directory.glob("snapshot-*")), "more than its header")
+                command("plugin", "swap", "catalog", "--socket", member.server.socket)
+            finally:
+                fifo = os.open(directory / "still", os.O_RDWR)  # which lets everybody pass
+                self.addCleanup(os.close, fifo)
+            taken.result()
+
     def test_a_state_that_could_not_be_opened_again_is_not_closed(self):
         (member,) = self.cluster(1)
         until(member.serves, "a leader")

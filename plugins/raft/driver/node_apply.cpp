@@ -430,7 +430,7 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
     }
     return tell_ended(effects, lock);
   }
-  const auto machine = Machine::held(machine_);
+  auto machine = Machine::held(machine_);
   if (!machine) {
     machine_ = nullptr; // it is about to be unbound
     return;
@@ -448,12 +448,15 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
     snapshots_.post([this, machine, view = std::move(view), captured]() mutable {
       const auto& meta = captured.meta;
       std::string why;
-      auto written = SY_OK;
       std::shared_ptr<const SnapshotFile> file;
       auto writer = SnapshotWriter::create(*disk_, meta, SnapshotOrigin::Taken);
+      const auto written = writer ? view->write(*writer, cancelled_, why) : SY_INTERNAL;
+      // Its swap is not to wait for the disk.
+      view.reset();
+      machine.reset();
       if (!writer) {
         why = writer.error().message();
-      } else if ((written = view->write(*writer, cancelled_, why)) == SY_OK) {
+      } else if (written == SY_OK) {
         const auto done = writer->finish(*disk_);
         auto opened =
             done ? SnapshotFile::open(*disk_, snapshot_name(meta, SnapshotOrigin::Taken))
@@ -464,7 +467,6 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
           why = opened.error().message();
         }
       }
-      view.reset();
       if (!file) {
         static_cast<void>(disk_->remove(snapshot_name(meta, SnapshotOrigin::Taken)));
       }

@@ -25,6 +25,9 @@ constexpr std::size_t kNameSize = kTaken.size() + 1 + 16 + 1 + 16;
 constexpr std::size_t kBlockSize = 64 * 1024;
 constexpr std::size_t kChecksumSize = 4;
 
+// No sync is longer than that of so many blocks, 16 MiB: a swap waits for one that has begun.
+constexpr std::uint64_t kBlocksOfSync = 256;
+
 // Header: magic, index, term, index of the configuration, size of the configuration, the
 // configuration, CRC-32C of all that.
 constexpr std::size_t kIndexAt = 8;
@@ -170,7 +173,7 @@ result<void> SnapshotWriter::write_block() {
   end_ += block_.size();
   ++blocks_;
   block_.clear();
-  return done;
+  return done && blocks_ % kBlocksOfSync == 0 ? file_->sync() : done;
 }
 
 result<void> SnapshotWriter::finish(Disk& disk) {
