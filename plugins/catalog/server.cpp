@@ -165,6 +165,7 @@ void Server::let_go() {
     machine->leave(); // raft may be writing a snapshot of it
   registered_.reset();
   session_timers_.stop_all();
+  if (!closing_) coordinate_updates_.pass(); // they have been answered: for the next version
   coordinate_updates_.stop();
   tombstone_timer_.stop();
   peers_.stop();

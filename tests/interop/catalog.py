@@ -164,6 +164,14 @@ class Catalog(Clustered):
                 self.addCleanup(os.close, fifo)
             taken.result()
 
+    def test_a_coordinate_that_waits_for_its_batch_outlasts_a_swap(self):
+        (member,) = self.cluster(1)
+        until(member.serves, "a leader")
+        self.ask(member, "Catalog.Register", {"Node": "n1", "Address": "127.0.0.1"})
+        self.ask(member, "Coordinate.Update", {"Node": "n1", "Coord": {"Vec": [0.0] * 8, "Error": 1.5, "Height": 1e-5}})
+        command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        until(lambda: self.ask(member, "Coordinate.ListNodes", {}).get("Coordinates"), "the coordinate")
+
     def test_a_state_that_could_not_be_opened_again_is_not_closed(self):
         (member,) = self.cluster(1)
         until(member.serves, "a leader")

@@ -21,7 +21,7 @@ public:
   static constexpr std::size_t kBatch = 128;
   static constexpr std::size_t kMax = 5 * kBatch; ///< in one period; what comes above is dropped
 
-  /// Proposes up to kBatch of them. On one of the threads of `workers`.
+  /// Proposes up to kBatch of them. On one of the threads of `workers`, or in pass().
   using Propose = std::function<void(const std::vector<consul::Coordinate>&)>;
 
   /// `workers` outlives this.
@@ -45,11 +45,12 @@ public:
     waiting_.clear();
   }
 
-private:
+  /// Proposes what waits, now.
   void pass() {
     std::map<std::pair<std::string, std::string>, consul::Coordinate> all;
     {
       const std::lock_guard lock{mutex_};
+      workers_.cancel(alarm_);
       all.swap(waiting_);
     }
     std::vector<consul::Coordinate> batch;
@@ -62,6 +63,7 @@ private:
     if (!batch.empty()) propose_(batch);
   }
 
+private:
   Workers& workers_;
   const Propose propose_;
   std::mutex mutex_;
