@@ -48,6 +48,9 @@ constexpr std::chrono::seconds kLeadLost{2};
 // How long those who read may take to be done with a state that is closed.
 constexpr std::chrono::seconds kReadersLimit{2};
 
+// And once the swap has failed for them, when nobody would serve without this version.
+constexpr std::chrono::seconds kLastReadersLimit{5};
+
 /// An agent of Consul says this of its node, also when it has no segment.
 bool is_of_agent(const consul::Node& node) {
   return node.meta && node.meta->contains("consul-network-segment");
@@ -139,6 +142,7 @@ Server::Server(const Host& host, Config config)
 void Server::open() {
   workers_.start(host_, "catalog-query", config_.query_threads);
   name_worker_.start(host_, "catalog-dns", 1);
+  if (closed_.valid()) static_cast<void>(closed_.wait_for(kLastReadersLimit));
   auto machine = std::make_shared<Machine>(
       host_,
       config_.data_dir,
@@ -182,9 +186,9 @@ void Server::let_go() {
   if (!machine) return;
   leadership_.set_open(false);
   router_.resume(); // who waits for it to catch up waits for the next version now
-  const auto closed = machine->closed();
+  closed_ = machine->closed();
   machine.reset();
-  static_cast<void>(closed.wait_for(kReadersLimit)); // else it cannot be opened, which says so
+  static_cast<void>(closed_.wait_for(kReadersLimit)); // else it cannot be opened, which says so
   look_for_successor(Workers::Clock::now() + config_.rpc_hold_timeout);
 }
 
@@ -234,6 +238,18 @@ void Server::answer_who_waits() {
 std::shared_ptr<Machine> Server::machine() const {
   const std::lock_guard lock{mutex_};
   return machine_;
+}
+
+bool Server::read(const std::function<void(const WhileOpen&)>& look) const {
+  const auto open = machine();
+  if (!open) return false;
+  const WhileOpen state{open->snapshot(), [this] { return machine() != nullptr; }};
+  try {
+    look(state);
+  } catch (const std::exception&) {
+    if (!state.given_up()) throw;
+  }
+  return !state.given_up();
 }
 
 void Server::led(const sy_raft_leadership& leadership) {

@@ -15,6 +15,7 @@
 #include <plugins/catalog/machine/machine.hpp>
 #include <plugins/catalog/metrics.hpp>
 #include <plugins/catalog/query/queries.hpp>
+#include <plugins/catalog/store/while_open.hpp>
 
 #include <atomic>
 #include <chrono>
@@ -85,6 +86,10 @@ public:
 
   /// Null while it is not open.
   [[nodiscard]] std::shared_ptr<Machine> machine() const;
+
+  /// Shows the state to `look`, which may read for long. False when it is not open, or was closed
+  /// meanwhile: what `look` has made is to be dropped then. Throws what that throws otherwise.
+  [[nodiscard]] bool read(const std::function<void(const WhileOpen&)>& look) const;
 
   [[nodiscard]] const Host& host() const noexcept { return host_; }
 
@@ -160,8 +165,9 @@ private:
   mutable std::mutex mutex_;
   std::shared_ptr<Machine> machine_;
   std::unique_ptr<RaftMachine<Machine>> registered_;
-  bool leads_ = false;     ///< told by raft, one thing after the other
-  std::uint64_t term_ = 0; ///< in which it began to
+  std::future<void> closed_; ///< of the state that let_go() has left to its readers
+  bool leads_ = false;       ///< told by raft, one thing after the other
+  std::uint64_t term_ = 0;   ///< in which it began to
   std::atomic<bool> closing_ = false;
   std::atomic<bool> looks_after_sessions_ = false;
   std::atomic<std::uint64_t> current_in_ = 0; ///< the term whose leader has applied all before it

@@ -2,7 +2,11 @@
 """A large state is saved while writes go on, and restored into an empty cluster: every server there has it, key by key."""
 
 import concurrent.futures
+import contextlib
 import itertools
+import json
+import pathlib
+import sys
 import threading
 import time
 import unittest
@@ -12,8 +16,14 @@ from backups import RESTORE, ask
 from catalog_nodes import Clustered
 from raft_nodes import until
 from server import SOAK, command
+import wire
+
+sys.path.insert(0, str(pathlib.Path(__file__).with_name("dialogues")))
+
+from speaker import OPTIONS, Connection, Speaker, pack  # noqa: E402
 
 KEYS = 1_000_000 if SOAK else 20_000
+INSTANCES = 60_000 if SOAK else 10_000
 
 
 class LargeState(Clustered):
@@ -69,6 +79,29 @@ class LargeState(Clustered):
                 until(lambda: all(len(each["generations"]) < 3 for each in member.server.status()["plugins"]), "room for another")
                 command("plugin", "swap", "catalog", "--socket", member.server.socket)
         self.assertEqual(reader.result()["errors"], 0, reader.result())
+
+    def test_is_handed_over_while_its_services_are_watched_and_resolved(self):
+        """Neither is read to its end by the version that leaves, if it takes long. The pause is printed, not judged."""
+        (member,) = self.cluster(1)
+        until(lambda: put(member.at, "ready", b""), "a leader")
+        speaker = self.enterContext(contextlib.closing(Speaker(member.server.address)))
+        for first in range(0, INSTANCES, 100):
+            node = f"n{first}"
+            operations = [{"Node": {"Verb": "set", "Node": {"Node": node, "Address": "10.0.0.1"}}}]
+            operations += [{"Service": {"Verb": "set", "Node": node, "Service": {"ID": f"s{at}", "Service": "web"}}} for at in range(100)]
+            self.assertFalse(speaker.ask("Txn.Apply", {"Datacenter": "dc1", "Ops": operations})["Errors"])
+        watcher, resolver = (Connection(member.server.address) for _ in range(2))
+        self.addCleanup(watcher.socket.close)
+        self.addCleanup(resolver.socket.close)
+        watcher.send(wire.request(1, "Internal.ServiceDump", pack(OPTIONS | {"MinQueryIndex": 1 << 40, "Filter": "Service.ID == s7"})))
+        until(lambda: member.server.metrics()["switchyard_catalog_blocking_queries"] == 1, "it waits")
+        question = b"\0\1\1\0\0\1\0\0\0\0\0\0\3web\7service\6consul\0\0\1\0\1"
+        resolver.send(wire.request(1, "Switchyard.Resolve", pack({"Message": question, "TCP": False})))
+        said = command("plugin", "swap", "catalog", "--socket", member.server.socket, "--json")
+        print(f"nobody served for {json.loads(said.splitlines()[-1])['pause_us'] // 1000} ms")
+        self.assertEqual(len(watcher.receive()[1]["Nodes"]), INSTANCES // 100)
+        answer = resolver.receive()[1]
+        self.assertEqual((answer[3] & 15, answer[7] > 0), (0, True), "NOERROR, and a record")
 
     def test_is_not_restored_in_a_swap_for_a_snapshot_behind_an_election(self):
         (member,) = self.cluster(1)

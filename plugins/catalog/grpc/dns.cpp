@@ -50,14 +50,13 @@ struct ResolveRequest {
   }
 };
 
-/// `machine` is null where there is no state.
-std::string answer(Server& server, const Machine* machine, const dns::Query& query, bool tcp) {
+dns::Reply server_failure() {
   dns::Reply reply;
   reply.code = dns::Code::ServerFailure;
-  // One that knows nothing of its cluster yet is not to say, with authority, that there is no such
-  // name.
-  if (machine != nullptr && server.leadership().ever() && !server.is_blank())
-    reply = look_up_name(*machine->snapshot(), server.config(), query);
+  return reply;
+}
+
+std::string message_of(const dns::Query& query, dns::Reply reply, bool tcp) {
   if (tcp) return encode_reply(query, reply, kTcpBytesMax);
   const auto bytes_max = std::max<std::size_t>(query.bytes_max.value_or(0), kUdpBytesMax);
   if (bytes_max == kUdpBytesMax && reply.answers.size() > kUdpAnswersMax) {
@@ -67,15 +66,28 @@ std::string answer(Server& server, const Machine* machine, const dns::Query& que
   return encode_reply(query, reply, bytes_max);
 }
 
+/// Nothing when this version has the state no more.
+std::optional<std::string> answer(Server& server, const dns::Query& query, bool tcp) {
+  auto reply = server_failure();
+  // One that knows nothing of its cluster yet is not to say, with authority, that there is no such
+  // name.
+  const auto knows = server.leadership().ever() && !server.is_blank();
+  const auto read = server.read([&](const Reader& state) {
+    if (knows) reply = look_up_name(state, server.config(), query);
+  });
+  if (!read) return std::nullopt;
+  return message_of(query, std::move(reply), tcp);
+}
+
 void resolve(Server& server, const CallPointer& call, const ResolveRequest& request) {
   if (call->body().size() > kResolveMax)
     return call->fail("the request is longer than a query of DNS can be");
   auto query = dns::decode_query(std::as_bytes(std::span{request.message}));
   if (!query) return call->fail(kNotDecoded + query.error().message());
   server.name_worker().post([&server, call, query = *std::move(query), tcp = request.tcp] {
-    const auto machine = server.machine();
-    if (!machine) return server.held_calls().take(call);
-    reply_string(*call, answer(server, machine.get(), query, tcp));
+    const auto message = answer(server, query, tcp);
+    if (!message) return server.held_calls().take(call);
+    reply_string(*call, *message);
   });
 }
 
@@ -105,15 +117,13 @@ ask(Server& server, Waiting& waiting, const GrpcCall& call, QueryRequest request
   co_await server.name_worker().turn();
   if (call.cancelled()) co_return GrpcStatus{SY_GRPC_UNAVAILABLE, "the call was cancelled", {}};
   const bool tcp = request.protocol() == PROTOCOL_TCP;
-  std::optional<std::string> message;
-  if (const auto machine = server.machine()) {
-    message = answer(server, machine.get(), *query, tcp);
-  } else {
+  auto message = answer(server, *query, tcp);
+  if (!message) {
     ResolveRequest again{request.msg(), tcp};
     message = co_await ask_successor(server, waiting, std::move(again));
   }
   QueryResponse response;
-  response.set_msg(message ? *std::move(message) : answer(server, nullptr, *query, tcp));
+  response.set_msg(message ? *std::move(message) : message_of(*query, server_failure(), tcp));
   co_return response;
 }
 

@@ -50,7 +50,7 @@ HealthView::Mark HealthView::mark_of(const consul::CheckServiceNode& instance) {
   return mark;
 }
 
-HealthView::Events HealthView::advance(const Snapshot& state, Interest& interest) {
+HealthView::Events HealthView::advance(const WhileOpen& state, Interest& interest) {
   consul::IndexedCheckServiceNodes health;
   read_at(state, request_.peer_name, interest, [&](const Reader& own, Interest& of_own) {
     service_nodes(own, request_, of_own, health);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <plugins/catalog/query/watches.hpp>
-#include <plugins/catalog/store/store.hpp>
+#include <plugins/catalog/store/while_open.hpp>
 #include <proto/consul/health.hpp>
 #include <proto/consul/query.hpp>
 
@@ -29,7 +29,7 @@ public:
 
   /// The events that bring the subscriber to `state`; none when it has that. `interest` gets what
   /// changes with them.
-  [[nodiscard]] Events advance(const Snapshot& state, Interest& interest);
+  [[nodiscard]] Events advance(const WhileOpen& state, Interest& interest);
 
 private:
   using Instance = std::pair<std::string, std::string>; ///< its node and its id

@@ -50,15 +50,19 @@ std::optional<GrpcStatus> refusal(const Server& server, const SubscribeRequest& 
 /// may be already. Encoded, they are a tenth as large, and a subscriber may be slow.
 std::pair<std::deque<std::string>, bool>
 look(Server& server, HealthView& view, const std::shared_ptr<Signal>& signal, Lookout& lookout) {
-  const auto machine = server.machine();
-  if (!machine) return {};
-  const auto state = machine->snapshot();
   Interest interest;
+  HealthView::Events changes;
+  std::uint64_t index = 0;
+  const auto read = server.read([&](const WhileOpen& state) {
+    changes = view.advance(state, interest); // which changes the view when it has read all
+    index = state.index();
+  });
+  if (!read) return {};
   std::deque<std::string> events;
-  for (const auto& event : view.advance(*state, interest))
+  for (const auto& event : changes)
     events.push_back(event.SerializeAsString());
-  const auto waits = lookout.wait(
-      server.watches(), std::move(interest), state->index(), [signal] { signal->give(); });
+  const auto waits =
+      lookout.wait(server.watches(), std::move(interest), index, [signal] { signal->give(); });
   return {std::move(events), waits};
 }
 

@@ -90,14 +90,15 @@ Server& server_of(void* provider) {
 
 sy_status read(void* provider, sy_catalog_read read, void* context) {
   return at_boundary([&] {
-    const auto machine = server_of(provider).machine();
+    const auto& server = server_of(provider);
+    const auto machine = server.machine();
     if (!machine) return SY_AGAIN;
     const auto restores = machine->restores(); // first: an old state never has the new number
-    const auto state = machine->snapshot();
+    WhileOpen state{machine->snapshot(), [&server] { return server.machine() != nullptr; }};
     sy_catalog_reader reader{};
     reader.struct_size = sizeof reader;
-    reader.provider_data = const_cast<Snapshot*>(state.get()); // its functions do not change it
-    reader.index = state->index();
+    reader.provider_data = static_cast<Reader*>(&state);
+    reader.index = state.index();
     reader.get = get;
     reader.scan = scan;
     reader.restores = restores;

@@ -1,8 +1,8 @@
-#include <switchyard/failure.hpp>
-
 #include <plugins/catalog/query/queries.hpp>
+#include <plugins/catalog/store/while_open.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <exception>
 #include <random>
 
@@ -14,31 +14,6 @@ constexpr std::chrono::nanoseconds kDefaultLimit = std::chrono::seconds{300};
 constexpr std::chrono::nanoseconds kLongestLimit = std::chrono::seconds{600};
 constexpr std::int64_t kJitter = 16;
 
-/// Gives a long scan up once the state is closed: the next version cannot open it before.
-class WhileOpen final : public Reader {
-public:
-  WhileOpen(const Reader& reader, const Queries::State& now) : reader_{reader}, now_{now} {}
-
-  bool get(std::string_view key, std::string& record) const override {
-    return reader_.get(key, record);
-  }
-
-  void scan(std::string_view prefix, std::string_view from, const Visit& visit) const override {
-    reader_.scan(prefix, from, [&](std::string_view key, std::string_view record) {
-      if (++visited_ % kBetweenLooks == 0 && !now_())
-        throw Failure{SY_REVOKED, std::string{kNoLeader}};
-      return visit(key, record);
-    });
-  }
-
-private:
-  static constexpr std::size_t kBetweenLooks = 256;
-
-  const Reader& reader_;
-  const Queries::State& now_;
-  mutable std::size_t visited_ = 0;
-};
-
 } // namespace
 
 struct Queries::Query {
@@ -48,6 +23,7 @@ struct Queries::Query {
   bool stale;                     ///< any server may answer it
   std::uint64_t replacements = 0; ///< of the state, before it waits
   Evaluate evaluate;
+  std::atomic<Workers::Clock::time_point> leaves_at = Workers::Clock::time_point::max();
   std::mutex mutex;
   bool done = false;
   Lookout lookout;
@@ -99,6 +75,9 @@ void Queries::run(const QueryPointer& query, bool last) {
   const std::lock_guard lock{query->mutex};
   if (query->done) return;
   if (!query->call->awaited()) return finish(*query);
+  const auto stays = [this, &query] {
+    return state_() && Workers::Clock::now() < query->leaves_at.load();
+  };
   try {
     for (;;) {
       last = last || watches_.replacements() != query->replacements; // its index may be lower then
@@ -107,7 +86,7 @@ void Queries::run(const QueryPointer& query, bool last) {
       Interest interest;
       std::vector<std::byte> body;
       const auto index =
-          query->evaluate(WhileOpen{*state, state_}, interest, last ? 0 : query->above, body);
+          query->evaluate(WhileOpen{state, stays}, interest, last ? 0 : query->above, body);
       if (last || index > query->above) {
         query->call->reply(body);
         return finish(*query);
@@ -116,7 +95,7 @@ void Queries::run(const QueryPointer& query, bool last) {
       if (query->lookout.wait(watches_, std::move(interest), state->index(), changed)) return;
     }
   } catch (const std::exception& error) {
-    if (!state_()) return leave(*query); // it was closed under the read
+    if (!stays()) return leave(*query); // it was given up
     query->call->fail(error.what());
   }
   finish(*query);
@@ -171,7 +150,10 @@ std::vector<Queries::QueryPointer> Queries::waiting() {
 }
 
 void Queries::cancel_all(Workers::Clock::time_point until) {
-  for (const auto& query : waiting()) {
+  const auto all = waiting();
+  for (const auto& query : all)
+    query->leaves_at = until; // a worker may be at it
+  for (const auto& query : all) {
     if (Workers::Clock::now() < until) {
       run(query, true);
     } else if (const std::lock_guard lock{query->mutex}; !query->done) {

@@ -53,7 +53,7 @@ public:
   /// As cancel, of those that want a leader's answer.
   void cancel_unless_stale();
 
-  /// As cancel, of every one; those that are left at `until` go to Hold.
+  /// As cancel, of every one; those that are left at `until`, or still being read, go to Hold.
   void cancel_all(Workers::Clock::time_point until);
 
 private:

@@ -41,7 +41,7 @@ protected:
   std::vector<std::string> advance(HealthView& view) {
     Interest interest;
     std::vector<std::string> told;
-    for (const auto& event : view.advance(*store->snapshot(), interest)) {
+    for (const auto& event : view.advance({store->snapshot(), [] { return true; }}, interest)) {
       auto text = std::to_string(event.index());
       if (event.newsnapshottofollow()) text += " new";
       if (event.endofsnapshot()) text += " end";

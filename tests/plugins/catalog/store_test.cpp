@@ -3,6 +3,7 @@
 #include <switchyard/failure.hpp>
 
 #include <plugins/catalog/store/key.hpp>
+#include <plugins/catalog/store/while_open.hpp>
 
 #include <gtest/gtest.h>
 #include <tests/full_disk.hpp>
@@ -224,6 +225,33 @@ TEST(Store, TellsWhatIsDurableAndHasItAgain) {
   EXPECT_EQ(store->durable(), 6U);
   EXPECT_EQ(store->applied(), 6U);
   EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"kb"});
+}
+
+TEST(WhileOpen, GivesLongReadsOfEitherKindUp) {
+  constexpr std::size_t kKeys = 1000;
+  TemporaryStore store;
+  store.apply(1, [](Transaction& transaction) {
+    for (std::size_t number = 0; number < kKeys; ++number)
+      transaction.put("k" + std::to_string(number), "v");
+  });
+  const auto one_by_one = [](const Reader& state) {
+    std::string record;
+    for (std::size_t number = 0; number < kKeys; ++number)
+      state.get("k" + std::to_string(number), record);
+  };
+  bool open = true;
+  const WhileOpen scanned{store->snapshot(), [&] { return open; }};
+  const WhileOpen asked{store->snapshot(), [&] { return open; }};
+  EXPECT_EQ(keys_below(scanned, "k").size(), kKeys);
+  one_by_one(asked);
+  EXPECT_FALSE(scanned.given_up() || asked.given_up());
+
+  open = false;
+  EXPECT_THROW(keys_below(scanned, "k"), Failure);
+  EXPECT_THROW(one_by_one(asked), Failure);
+  EXPECT_TRUE(scanned.given_up() && asked.given_up());
+  open = true;
+  EXPECT_THROW(keys_below(scanned, "none"), Failure) << "a reader may have missed the first";
 }
 
 } // namespace

@@ -17,7 +17,8 @@ typedef uint32_t (*sy_catalog_visit)(
     void* context, sy_bytes key, sy_bytes record, uint64_t modify_index);
 
 /* The state at one index. Tables, keys and records are those that plugins/catalog/README.md of this
- * version lists. */
+ * version lists. A swap of the catalog does not wait for a long read: get and scan say SY_AGAIN
+ * then, and what they have shown is not whole. */
 typedef struct sy_catalog_reader {
   uint32_t struct_size;
   uint32_t reserved;
