@@ -152,12 +152,14 @@ class Catalog(Clustered):
         with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
             (member,) = self.cluster(1)
         until(member.serves, "a leader")
+        for number in range(40):
+            self.ask(member, "KVS.Apply", {"Op": "set", "DirEnt": {"Key": f"large/{number}", "Value": bytes(500_000)}})
         directory = pathlib.Path(member.plugins["raft"]["config"]["data_dir"])
         os.mkfifo(directory / "still")
         with concurrent.futures.ThreadPoolExecutor(1) as beside:
             taken = beside.submit(command, "cluster", "snapshot", "--socket", member.server.socket)
             try:
-                until(lambda: any(file.stat().st_size > 1000 for file in directory.glob("snapshot-*")), "more than its header")
+                until(lambda: any(file.stat().st_size > 40 * 500_000 for file in directory.glob("snapshot-*")), "all of it")
                 command("plugin", "swap", "catalog", "--socket", member.server.socket)
             finally:
                 fifo = os.open(directory / "still", os.O_RDWR)  # which lets everybody pass

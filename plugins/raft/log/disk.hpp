@@ -32,6 +32,9 @@ public:
 
   [[nodiscard]] virtual boost::system::result<void> sync() = 0;
 
+  /// Has the disk begin with what is written, so that a sync() later is short. Promises nothing.
+  virtual void write_back() {}
+
   /// Whether somebody else has taken its name away, or given that to another file. Any thread.
   [[nodiscard]] virtual bool displaced() const { return false; }
 };

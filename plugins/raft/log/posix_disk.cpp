@@ -92,6 +92,8 @@ public:
     return error;
   }
 
+  void write_back() override { ::sync_file_range(fd_.get(), 0, 0, SYNC_FILE_RANGE_WRITE); }
+
   [[nodiscard]] bool displaced() const override {
     using Status = struct stat;
     Status own{};

@@ -25,8 +25,9 @@ constexpr std::size_t kNameSize = kTaken.size() + 1 + 16 + 1 + 16;
 constexpr std::size_t kBlockSize = 64 * 1024;
 constexpr std::size_t kChecksumSize = 4;
 
-// No sync is longer than that of so many blocks, 16 MiB: a swap waits for one that has begun.
-constexpr std::uint64_t kBlocksOfSync = 256;
+// The disk is given so many blocks at a time, 4 MiB, for a swap of raft waits for the sync at the
+// end. None comes in between: a swap of the state machine would wait for that.
+constexpr std::uint64_t kBlocksWrittenBack = 64;
 
 // Header: magic, index, term, index of the configuration, size of the configuration, the
 // configuration, CRC-32C of all that.
@@ -173,7 +174,8 @@ result<void> SnapshotWriter::write_block() {
   end_ += block_.size();
   ++blocks_;
   block_.clear();
-  return done && blocks_ % kBlocksOfSync == 0 ? file_->sync() : done;
+  if (blocks_ % kBlocksWrittenBack == 0) file_->write_back();
+  return done;
 }
 
 result<void> SnapshotWriter::finish(Disk& disk) {

@@ -172,14 +172,5 @@ TEST(RaftSnapshotFile, NoticesEveryDamagedByte) {
   }
 }
 
-TEST(RaftSnapshotFile, LeavesLittleToItsLastSync) {
-  SimulatedDisk disk;
-  auto writer = SnapshotWriter::create(disk, meta(7), SnapshotOrigin::Taken);
-  ASSERT_TRUE(writer);
-  const auto before = disk.operations();
-  ASSERT_TRUE(writer->write(bytes(300 * kBlock)));
-  EXPECT_EQ(disk.operations() - before, 300U + 1) << "its blocks, and one sync";
-}
-
 } // namespace
 } // namespace switchyard::raft
