@@ -140,7 +140,7 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   std::string error;
   auto status = at ? SY_OK : SY_REVOKED;
   if (at && snapshot && *at < snapshot->meta().index) {
-    if (lacks_no_command(*at, snapshot->meta().index)) {
+    if (*at != 0 && lacks_no_command(*at, snapshot->meta().index)) {
       at = snapshot->meta().index; // to restore would take as long as the state is large
     } else if ((status = machine->restore(snapshot, cancelled_, error)) == SY_OK) {
       machine->restored(true);
