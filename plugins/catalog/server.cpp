@@ -169,8 +169,6 @@ void Server::let_go() {
     machine->leave(); // raft may be writing a snapshot of it
   registered_.reset();
   session_timers_.stop_all();
-  if (!closing_) coordinate_updates_.pass(); // they have been answered: for the next version
-  coordinate_updates_.stop();
   tombstone_timer_.stop();
   peers_.stop();
   observers_.lead(false);
@@ -182,7 +180,9 @@ void Server::let_go() {
     const std::lock_guard lock{mutex_};
     machine.swap(machine_);
   }
-  queries_.cancel_all(until); // who has come between the two
+  queries_.cancel_all(until);                // who has come between the two
+  if (!closing_) coordinate_updates_.pass(); // they have been answered: for the next version
+  coordinate_updates_.stop();
   if (!machine) return;
   leadership_.set_open(false);
   router_.resume(); // who waits for it to catch up waits for the next version now
