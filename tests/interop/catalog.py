@@ -134,6 +134,15 @@ class Catalog(Clustered):
                 ended = member.server.wait_for_line(r"plugin.lingerer: (unloaded generation=1|retained.*)")
                 self.assertIn("a callback from a provider", ended[1])
 
+    def test_a_swap_gives_a_long_read_up(self):
+        (member,) = self.cluster(1)
+        member.kill()
+        member.plugins["reader"] = {"library": "catalog_reader.so"}
+        member.start()
+        member.server.wait_for_line("plugin.reader: reads")
+        command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        member.server.wait_for_line("plugin.reader: given up")
+
     def test_a_version_leaves_although_nothing_is_committed(self):
         with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
             (member,) = self.cluster(1)

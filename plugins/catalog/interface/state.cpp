@@ -103,7 +103,7 @@ sy_status read(void* provider, sy_catalog_read read, void* context) {
     reader.scan = scan;
     reader.restores = restores;
     read(context, &reader);
-    return SY_OK;
+    return state.given_up() ? SY_AGAIN : SY_OK;
   });
 }
 

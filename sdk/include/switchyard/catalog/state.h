@@ -70,7 +70,8 @@ typedef struct sy_catalog_state {
   sy_registrar registrar;
 
   /* Shows the state as this server has it now, which keeps nobody from writing. SY_AGAIN, and no
-   * call, while there is none. Not on a loop. [any thread] */
+   * call, while there is none; or after the call, when a swap has given the read up. Not on a loop.
+   * [any thread] */
   sy_status (*read)(void* provider, sy_catalog_read read, void* context);
 
   /* Proposes a command: `type` is the first byte of Consul's messages to its state machine,

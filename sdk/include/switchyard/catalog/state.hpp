@@ -89,8 +89,8 @@ public:
   explicit CatalogState(const Host& host) : host_{host}, handle_{host, SY_CATALOG_STATE} {}
 
   /// Shows the state now to `look(const CatalogReader&)`, inside the call. SY_AGAIN or SY_REVOKED:
-  /// there is none now. Throws Failure for what `look` throws. Not on a loop, where endpoints are
-  /// called: it reads the disk.
+  /// there is none now, or a swap has ended `look` half way. Throws Failure for what `look` throws
+  /// otherwise. Not on a loop, where endpoints are called: it reads the disk.
   template <class Look>
   sy_status read(Look look) const {
     struct Looking {
@@ -106,7 +106,7 @@ public:
       self.status = at_boundary(&self.error, [&] { self.look(CatalogReader{*reader}); });
     };
     const auto status = catalog->read(catalog.provider(), show, &looking);
-    throw_unless_ok(looking.status, looking.error);
+    if (status == SY_OK) throw_unless_ok(looking.status, looking.error);
     return status;
   }
 
