@@ -391,13 +391,12 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
   for (auto& doubt : doubts(next_)) {
     if (std::ranges::find(told, doubt) == told.end()) warnings_.push_back(std::move(doubt));
   }
-  std::vector<const Instance*> asked_for; // other bytes alone keep nothing back: why_it_stays()
-  for (const auto& fresh : fresh_) {
-    if (!fresh.tried) asked_for.push_back(fresh.generation);
-  }
+  std::vector<const Instance*> all;
+  for (const auto& fresh : fresh_)
+    all.push_back(fresh.generation);
   for (auto& fresh : fresh_) {
-    OrRefusal<void> fits;
-    if (!fresh.tried) fits = may_overlap(*fresh.generation, asked_for, plugins_.removed, plugins());
+    auto fits = may_overlap(*fresh.generation, all, plugins_.removed, plugins());
+    if (fits && !fresh.joins) fits = reloads_.around.swaps.may_restart_users(*fresh.plugin);
     if (fits) fits = plan_hand_over(fresh);
     if (fits)
       fits = reloads_.around.plugins.records.no_step_back(fresh.name(), fresh.generation->sha256());

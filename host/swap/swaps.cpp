@@ -212,6 +212,7 @@ OrRefusal<void> Swaps::Swap::perform() {
   case SwapPhase::Plan: {
     if (!failed_) { // only now is it known what the new one uses and provides
       if (auto busy = busy_relative(plugin_.name(), swaps_.related(plugin_))) return *busy;
+      if (auto refusal = swaps_.no_restart_now(plugin_)) return *refusal;
     }
     exclusive_ = HandOver::needed(plugin_);
     return may_follow(swaps_.around, plugin_, canary_.has_value());
@@ -532,7 +533,8 @@ std::vector<SwapStanding> Swaps::State::related(const Generations& plugin) const
 std::optional<Refusal> Swaps::State::no_restart_now(const Generations& provider) const {
   std::vector<const Generations*> restarted{&provider};
   for (std::size_t at = 0; at < restarted.size(); ++at) {
-    for (const auto& user : users_of(*restarted[at], around.plugins, OnSwap::Restart)) {
+    const auto* next = at == 0 ? provider.candidate() : nullptr; // it may provide more
+    for (const auto& user : users_of(*restarted[at], around.plugins, OnSwap::Restart, next)) {
       if (std::ranges::find(restarted, user.plugin) != restarted.end()) continue;
       restarted.push_back(user.plugin);
       if (const auto refusal = host::not_now(standing(*user.plugin), {}, around.config.swap))
@@ -710,6 +712,11 @@ json::object Swaps::last(std::string_view name) const {
 std::optional<Refusal> Swaps::not_now(std::string_view name) const {
   const auto* plugin = state_->around.plugins.find(name);
   return plugin == nullptr ? std::nullopt : state_->not_now(*plugin);
+}
+
+OrRefusal<void> Swaps::may_restart_users(const Generations& provider) const {
+  if (auto refusal = state_->no_restart_now(provider)) return *std::move(refusal);
+  return {};
 }
 
 std::optional<std::string> Swaps::open() const {

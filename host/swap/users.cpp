@@ -7,7 +7,7 @@ namespace switchyard::host {
 namespace {
 
 std::vector<InterfaceUser>
-users_of_either(const Generations& provider, const Instance* before, const PluginSet& plugins) {
+users_of_either(const Generations& provider, const Instance* other, const PluginSet& plugins) {
   const auto has = [](const Instance* generation, const std::string& interface) {
     const auto* manifest = generation == nullptr ? nullptr : generation->manifest();
     return manifest != nullptr && provides(*manifest, interface);
@@ -16,7 +16,7 @@ users_of_either(const Generations& provider, const Instance* before, const Plugi
   for (const auto& plugin : plugins.plugins()) {
     if (plugin.get() == &provider || !plugin->in_use()) continue;
     for (const auto& required : plugin->serving().manifest()->requires_) {
-      if (has(&provider.serving(), required.interface) || has(before, required.interface))
+      if (has(&provider.serving(), required.interface) || has(other, required.interface))
         found.push_back({plugin.get(), required.interface, required.optional, required.on_swap});
     }
   }
@@ -30,8 +30,8 @@ std::vector<InterfaceUser> users_of(const Generations& provider, const PluginSet
 }
 
 std::vector<InterfaceUser> users_of(
-    const Generations& provider, const PluginSet& plugins, OnSwap on_swap, const Instance* before) {
-  auto users = users_of_either(provider, before, plugins);
+    const Generations& provider, const PluginSet& plugins, OnSwap on_swap, const Instance* other) {
+  auto users = users_of_either(provider, other, plugins);
   std::erase_if(users, [on_swap](const auto& user) { return user.on_swap != on_swap; });
   return users;
 }

@@ -23,11 +23,11 @@ struct InterfaceUser {
 [[nodiscard]] std::vector<InterfaceUser>
 users_of(const Generations& provider, const PluginSet& plugins);
 
-/// Those of them that want `on_swap`; with them those of `before`, which has served until now.
+/// Those of them that want `on_swap`; with them those of `other`, its generation before or after.
 [[nodiscard]] std::vector<InterfaceUser> users_of(
     const Generations& provider,
     const PluginSet& plugins,
     OnSwap on_swap,
-    const Instance* before = nullptr);
+    const Instance* other = nullptr);
 
 } // namespace switchyard::host

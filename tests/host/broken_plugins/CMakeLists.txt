@@ -110,6 +110,7 @@ endforeach()
 set(restart "REQUIRES_MORE=\",\\\"on_swap\\\":\\\"restart\\\"\"")
 fixture(alarm_tiring WELL_FOR=3 REQUIRES="test.clock/1" ${restart}) # as often as it is asked before a flip
 fixture(bell WELL PROVIDES="test.bell/1" REQUIRES="test.clock/1" ${restart})
+fixture(bell_optional WELL_ALONE PROVIDES="test.bell/1" REQUIRES="test.clock/1" "REQUIRES_MORE=\",\\\"optional\\\":true,\\\"on_swap\\\":\\\"restart\\\"\"")
 fixture(ear_pin WELL REQUIRES="test.bell/1" "REQUIRES_MORE=\",\\\"on_swap\\\":\\\"pin\\\"\"")
 fixture(alarm_optional_restart WELL_ALONE REQUIRES="test.clock/1" "REQUIRES_MORE=\",\\\"optional\\\":true,\\\"on_swap\\\":\\\"restart\\\"\"")
 fixture(alarm_optional_pin WELL_ALONE REQUIRES="test.clock/1" "REQUIRES_MORE=\",\\\"optional\\\":true,\\\"on_swap\\\":\\\"pin\\\"\"")

@@ -221,6 +221,21 @@ TEST_F(Reloading, KeepsAProviderThatIsPinnedOrIsAboutToBe) {
   EXPECT_THAT(reload(), HasSubstr("to plugin pins, which wants it pinned: stop"));
 }
 
+TEST_F(Reloading, KeepsOneWhoseFileAloneIsAnotherForAUserThatIsAboutToPinIt) {
+  start({{"clock", "clock"}});
+  std::filesystem::rename(yard.put("clock_too"), yard.plugin_dir() / "clock.so");
+  write({{"clock", "clock"}, {"pins", "alarm_pin"}});
+  EXPECT_EQ(reload(), "");
+  EXPECT_EQ(generation("clock"), 1U);
+  EXPECT_TRUE(plugin("pins").serving().health());
+}
+
+TEST_F(Reloading, KeepsOneWhoseNewInterfaceWouldRestartAPinnedUser) {
+  start({{"first", "one"}, {"bell", "bell_optional"}, {"ear", "ear_pin"}});
+  write({{"first", "clock"}, {"bell", "bell_optional"}, {"ear", "ear_pin"}});
+  EXPECT_THAT(reload(), HasSubstr("restarted with it: plugin bell: "));
+}
+
 TEST_F(Reloading, PutsNoProviderOfAnotherNameUnderAUserThatHasRulesForASwap) {
   start({{"clock", "clock"}, {"again", "alarm_restart"}, {"first", "alarm_drain_first"}});
   write({{"watch", "clock_too"}, {"again", "alarm_restart"}});

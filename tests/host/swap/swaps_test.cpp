@@ -241,6 +241,13 @@ TEST_F(Swapping, LeavesAProviderWhoseUserIsPinnedAndWouldBeRestarted) {
       AllOf(HasSubstr("restarted with it: plugin bell: "), HasSubstr("wants it pinned")));
 }
 
+TEST_F(Swapping, AlsoWhenOnlyItsNewVersionProvidesWhatThatUses) {
+  start({"one", "bell_optional", "ear_pin"});
+  EXPECT_THAT(
+      answer(swaps->swap("one", yard.put("clock"))),
+      HasSubstr("restarted with it: plugin bell_optional: "));
+}
+
 TEST_F(Swapping, TakesAnInterfaceAwayWithTheFlipAndRestartsItsUsers) {
   yard.config.swap.window = 1h;
   start({"clock", "alarm_optional_restart"});
