@@ -475,6 +475,10 @@ Reloads::Reload::Fault Reloads::Reload::flip() {
   if (const auto stuck = (*follow)()) warnings_.push_back(*stuck);
   leave();
   take_signatures();
+  for (const auto& wanted : next_.plugins) {
+    if (auto warning = reloads_.around.plugins.records.unsigned_before(wanted))
+      warnings_.push_back(*std::move(warning));
+  }
   if (const auto& unsaved = reloads_.around.plugins.records.unsaved(); !unsaved.empty())
     warnings_.push_back(unsaved);
   return std::nullopt;

@@ -3,6 +3,7 @@
 #include <host/file/read_file.hpp>
 #include <host/plugin/generations.hpp>
 #include <host/plugin/source.hpp>
+#include <host/plugin/trust.hpp>
 #include <host/plugin/verify.hpp>
 #include <host/swap/hand_over.hpp>
 #include <host/swap/swap_records.hpp>
@@ -270,6 +271,13 @@ KeptVersion SwapRecords::keep(const Instance& generation, std::string_view confi
   return version;
 }
 
+/// A signature beside its copy is no older than its own: the operator may have signed that anew.
+KeptVersion SwapRecords::keep_outgoing(const Instance& generation, std::string_view configured) {
+  auto version = keep(generation, configured);
+  if (read_signature(version.copy).size() == kSignatureSize) owed_[version.copy].signature.clear();
+  return version;
+}
+
 void SwapRecords::on_trial(
     const Generations& plugin, const PluginConfig& table, const HostConfig& host) {
   const auto& before = plugin.serving();
@@ -280,7 +288,7 @@ void SwapRecords::on_trial(
   auto known = records_.find(plugin.name());
   untried_[plugin.name()] = known == records_.end() ? std::nullopt : std::optional{known->second};
   if (known == records_.end() || in_use(known->second).sha256 != before.sha256()) {
-    SwapRecord record{.now = keep(before, configured), .before = {}};
+    SwapRecord record{.now = keep_outgoing(before, configured), .before = {}};
     known = records_.insert_or_assign(plugin.name(), std::move(record)).first;
   }
   // An upgrade may have exchanged the file since that was committed.
@@ -349,7 +357,7 @@ std::string SwapRecords::committed(
         .before = std::nullopt,
         .rolled_back = rolled_back || goes_back(serving)};
     if (before != nullptr) {
-      record.before = keep(*before, configured);
+      record.before = keep_outgoing(*before, configured);
       record.one_way = HandOver::one_way(*before, serving);
     }
     records_[plugin.name()] = std::move(record);
@@ -398,6 +406,22 @@ SwapRecords::held_against(std::string_view plugin, std::string_view sha256) cons
   if (!record.quarantined || record.now.sha256 != sha256) return std::nullopt;
   return "this very file (sha256 " + short_hash(record.now) +
          ") was quarantined for crashing the server";
+}
+
+std::optional<std::string> SwapRecords::unsigned_before(PluginConfig plugin) const {
+  const auto found = records_.find(plugin.name);
+  if (found == records_.end() || plugin.trusted_keys.empty()) return std::nullopt;
+  const auto& record = found->second;
+  if (!record.before || record.quarantined || record.one_way) return std::nullopt;
+  plugin.sha256.clear();
+  const auto judged = judge_library({plugin.name, record.before->copy, {}}, plugin);
+  using enum RefusalCode;
+  if (judged || (judged.error().code != SignatureMissing && judged.error().code != SignatureWrong))
+    return std::nullopt;
+  return about(plugin.name, *record.before) +
+         " is signed by no trusted key: neither a rollback nor a quarantine leads back to it "
+         "until " +
+         record.before->copy + " is";
 }
 
 bool SwapRecords::rolled_back(std::string_view plugin) const {

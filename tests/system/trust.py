@@ -4,6 +4,7 @@
 import subprocess
 import unittest
 
+from process import settles
 from server import command
 from swap import VERSIONS
 from versions import VersionCase, key_pair
@@ -85,6 +86,22 @@ class Trust(VersionCase):
         self.ask("reload")
         self.swap(self.other)
         self.ask("plugin", "rollback", "swapped")
+        process.stop()
+
+    def test_a_new_key_and_a_new_version_come_in_one_reload(self):
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        for kept_too in (False, True):
+            before = self.plugin()["sha256"]
+            self.install(self.another(f"{kept_too}.so"), self.good.name)
+            key, _ = self.trust_a_new_key()
+            for file in [self.good, *(self.directory.glob("data/kept/*.so") if kept_too else ())]:
+                command("plugin", "sign", file, "--key", key)
+            said = self.ask("reload")
+            self.assertEqual(f"(sha256 {before[:16]}) is signed by no trusted key" in said, not kept_too, said)
+            self.assertTrue(settles(lambda: len(self.plugin()["generations"]) == 1))
+        self.ask("plugin", "rollback", "swapped")
+        self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
     def test_a_reload_tells_of_a_key_that_was_exchanged(self):
