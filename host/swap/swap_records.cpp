@@ -453,13 +453,14 @@ void SwapRecords::named(std::string_view plugin) {
 
 void SwapRecords::removed(std::string_view plugin) {
   const auto found = records_.find(plugin);
-  if (found != records_.end() && !found->second.one_way) discard(plugin);
+  if (found != records_.end() && found->second.one_way) return named(plugin);
+  discard(plugin);
 }
 
 void SwapRecords::added(std::string_view plugin, std::string_view sha256) {
   const auto found = records_.find(plugin);
-  if (found == records_.end()) return;
-  if (found->second.one_way && found->second.now.sha256 == sha256) return named(plugin);
+  if (found != records_.end() && found->second.one_way && found->second.now.sha256 == sha256)
+    return named(plugin);
   discard(plugin);
 }
 

@@ -293,6 +293,9 @@ class Exclusive(unittest.TestCase):
             server.file.write_text(with_it.partition("[plugin.")[0])
             command("reload", "--socket", server.socket)
             server.wait_for_line(r"plugin\.exclusive: unloaded .*generation=2")
+            third = self.directory / "exclusive_crash_in_serve.so"
+            server.file.write_text(with_it.replace("exclusive_good.so", third.name))
+            self.assertNotIn("in the place of", command("check", "--config", server.file), "a start would take another version")
             server.file.write_text(with_it)
             self.assertRegex(command("reload", "--socket", server.socket, expected=1), STEP_BACK)
             server.file.write_text(with_it.replace("exclusive_good.so", "exclusive_one_way.so"))
