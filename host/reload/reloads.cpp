@@ -252,7 +252,14 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
   std::vector<std::string> asked;
   for (const auto& plugin : config().plugins) {
     const auto wanted = std::ranges::find(next_.plugins, plugin.name, &PluginConfig::name);
-    if (plugin.swapped.empty() || wanted == next_.plugins.end()) continue;
+    if (plugin.swapped.empty()) continue;
+    if (wanted == next_.plugins.end()) {
+      warnings_.push_back(
+          "plugin " + plugin.name +
+          " goes with the version that plugin swap has brought: under another name, or when it is "
+          "added again, it has what the file says");
+      continue;
+    }
     auto sha256 = plugins().find(plugin.name)->serving().sha256();
     if (sha256.empty()) sha256 = sha256_of(plugin.swapped).value_or(""); // it has failed
     const auto trusted = sha256_if_trusted(source_of(next_.host, *wanted), *wanted);

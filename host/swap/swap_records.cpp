@@ -359,6 +359,9 @@ std::string SwapRecords::committed(
     if (before != nullptr) {
       record.before = keep_outgoing(*before, configured);
       record.one_way = HandOver::one_way(*before, serving);
+    } else if (known != records_.end() && !serving.manifest()->exclusive) { // else perhaps one way
+      record.before = in_use(known->second);
+      record.before->configured = record.before->sha256 == configured;
     }
     records_[plugin.name()] = std::move(record);
     save();

@@ -235,6 +235,26 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], after)
         process.stop()
 
+    def test_is_the_one_before_although_it_has_failed_at_the_start(self):
+        process = self.start()
+        self.swap(self.other)
+        after = self.plugin()["sha256"]
+        process.stop()
+        self.write(host={"on_plugin_failure": "continue"}, config={"refuse": True})
+        process = self.start()
+        self.write(host={"on_plugin_failure": "continue"})
+        self.ask("reload", "--discard")
+        self.ask("plugin", "rollback", "swapped")
+        self.assertEqual(self.plugin()["sha256"], after)
+        process.stop()
+
+    def test_is_said_to_go_with_the_name_of_its_plugin(self):
+        process = self.start()
+        self.swap(self.other)
+        self.file.write_text(self.file.read_text().replace("[plugin.swapped]", "[plugin.renamed]"))
+        self.assertIn("plugin swapped goes with the version that plugin swap has brought", self.ask("reload"))
+        process.stop()
+
     def test_there_is_no_way_back_beyond_an_upgrade(self):
         process = self.start()
         self.install(self.other, self.good.name)
