@@ -349,7 +349,8 @@ FROZEN(sy_raft_results, struct_size, 0);
 FROZEN(sy_raft_results, reserved, 4);
 FROZEN(sy_raft_results, provider_data, 8);
 FROZEN(sy_raft_results, set, 16);
-SIZE(sy_raft_results, 24);
+FROZEN(sy_raft_results, go_on, 24);
+SIZE(sy_raft_results, 32);
 
 FROZEN(sy_raft_sink, struct_size, 0);
 FROZEN(sy_raft_sink, reserved, 4);

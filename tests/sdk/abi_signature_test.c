@@ -170,6 +170,7 @@ PINNED(
     FIELD(sy_grpc_client, unary),
     sy_status (*)(void*, sy_grpc_channel*, const sy_grpc_request*, sy_grpc_answered, void*));
 PINNED(FIELD(sy_raft_results, set), void (*)(const sy_raft_results*, size_t, sy_bytes));
+PINNED(FIELD(sy_raft_results, go_on), sy_status (*)(const sy_raft_results*));
 PINNED(FIELD(sy_raft_sink, write), sy_status (*)(const sy_raft_sink*, sy_bytes));
 PINNED(FIELD(sy_raft_source, read), sy_status (*)(const sy_raft_source*, sy_bytes*));
 PINNED(FIELD(sy_raft_machine, applied), uint64_t (*)(void*));

@@ -134,9 +134,13 @@ TEST_F(SdkRaftMachine, AppliesAndSaysWhyNot) {
   const RaftMachine<Joined> machine{Host{host.get()}, joined};
   std::vector<std::string> results(2);
   const sy_raft_results taker{
-      sizeof taker, 0, &results, [](const sy_raft_results* self, std::size_t at, sy_bytes result) {
+      sizeof taker,
+      0,
+      &results,
+      [](const sy_raft_results* self, std::size_t at, sy_bytes result) {
         static_cast<std::vector<std::string>*>(self->provider_data)->at(at) = text(view(result));
-      }};
+      },
+      nullptr};
   const sy_raft_entry entries[] = {{4, 1, {"a", 1}, {}}, {6, 1, {"b", 1}, {}}};
   auto error = make_error();
   EXPECT_EQ(registered.apply(registered.context, entries, 2, &taker, &error), SY_OK);
@@ -148,6 +152,30 @@ TEST_F(SdkRaftMachine, AppliesAndSaysWhyNot) {
   const sy_raft_entry empty{7, 1, {}, {}};
   EXPECT_EQ(registered.apply(registered.context, &empty, 1, &taker, &error), SY_INVALID);
   EXPECT_STREQ(static_cast<const char*>(error.text), "nothing to join");
+}
+
+TEST_F(SdkRaftMachine, GivesABatchUpWhenAProviderSaysSo) {
+  struct Asking : Joined {
+    std::vector<std::string>
+    apply(std::span<const sy_raft_entry> entries, const Registration::GoOn& go_on) {
+      go_on();
+      return Joined::apply(entries);
+    }
+  } asking;
+
+  const RaftMachine<Asking> machine{Host{host.get()}, asking};
+  sy_raft_results taker{
+      sizeof taker,
+      0,
+      nullptr,
+      [](const sy_raft_results*, std::size_t, sy_bytes) {},
+      [](const sy_raft_results*) -> sy_status { return SY_CANCELLED; }};
+  const sy_raft_entry entry{4, 1, {"a", 1}, {}};
+  auto error = make_error();
+  EXPECT_EQ(registered.apply(registered.context, &entry, 1, &taker, &error), SY_CANCELLED);
+  EXPECT_EQ(asking.applied(), 0U);
+  taker.struct_size = offsetof(sy_raft_results, go_on); // of an earlier provider
+  EXPECT_EQ(registered.apply(registered.context, &entry, 1, &taker, &error), SY_OK);
 }
 
 TEST_F(SdkRaftMachine, LogsWhatItCannotReport) {

@@ -35,25 +35,41 @@ std::optional<std::uint64_t> Machine::applied() const {
 
 sy_status Machine::apply(
     const std::vector<sy_raft_entry>& entries,
+    const std::atomic<bool>& cancelled,
     std::vector<std::string>& results,
     std::string& error) const {
   const Visit visit{journal_, registration_};
   if (!visit) return error = kGone, SY_REVOKED;
   results.assign(entries.size(), {});
+
+  struct Batch {
+    std::vector<std::string>& results;
+    const std::atomic<bool>& cancelled;
+    const std::atomic<bool>& unbound;
+    bool may_give_up = false;
+  } batch{results, cancelled, unbound_};
+
   const sy_raft_results taker{
       sizeof taker,
       0,
-      &results,
+      &batch,
       [](const sy_raft_results* self, std::size_t position, sy_bytes result) {
-        auto& into = *static_cast<std::vector<std::string>*>(self->provider_data);
+        auto& into = static_cast<Batch*>(self->provider_data)->results;
         if (position >= into.size()) return;
         const auto bytes = view(result);
         into[position].assign(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+      },
+      [](const sy_raft_results* self) -> sy_status {
+        auto& of = *static_cast<Batch*>(self->provider_data);
+        if (of.cancelled || of.unbound) of.may_give_up = true;
+        return of.may_give_up ? SY_CANCELLED : SY_OK;
       }};
   auto why = make_error();
   const auto status =
       said(entry_.apply(entry_.context, entries.data(), entries.size(), &taker, &why), why, error);
-  return status == SY_REVOKED ? SY_INTERNAL : status; // or it would be taken to have left
+  // Or it would be taken to have left, or to have changed nothing.
+  const auto misleads = status == SY_REVOKED || (status == SY_CANCELLED && !batch.may_give_up);
+  return misleads ? SY_INTERNAL : status;
 }
 
 std::unique_ptr<Machine::View> Machine::capture(std::string& error) const {

@@ -39,9 +39,11 @@ public:
   /// The last entry that is in its state; nullopt: it is leaving.
   [[nodiscard]] std::optional<std::uint64_t> applied() const;
 
-  /// Results come in the order of the entries.
+  /// Results come in the order of the entries. SY_CANCELLED: it has applied none, for `cancelled`
+  /// or for unbound().
   sy_status apply(
       const std::vector<sy_raft_entry>& entries,
+      const std::atomic<bool>& cancelled,
       std::vector<std::string>& results,
       std::string& error) const;
 

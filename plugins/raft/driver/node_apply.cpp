@@ -315,7 +315,8 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
   }
   auto status = error.empty() ? SY_OK : SY_INTERNAL;
   if (status == SY_OK && !commands.empty()) {
-    status = machine->apply(commands, results, error);
+    status = machine->apply(commands, cancelled_, results, error);
+    if (status == SY_CANCELLED) return lock.lock(); // whoever comes next begins at the same entry
     metrics_.applied.add(static_cast<double>(commands.size()));
   }
 

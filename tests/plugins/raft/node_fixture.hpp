@@ -125,6 +125,7 @@ public:
   std::mutex writing;
   std::atomic<bool> writes = false;       ///< write() has been called
   std::atomic<sy_status> read_on = SY_OK; ///< what restore() has heard last, after `busy`
+  std::atomic<bool> dawdles = false;      ///< in apply(), until it may give up
   std::atomic<bool> leaving = false;
   std::atomic<int> visits = 0; ///< that have not ended: it could not leave
   sy_status says = SY_OK;      ///< to every command
@@ -143,6 +144,10 @@ private:
     auto& to = book(self);
     to.applies = true;
     const std::lock_guard idle{to.busy};
+    while (to.dawdles) {
+      if (const auto status = results->go_on(results); status != SY_OK) return status;
+      std::this_thread::yield();
+    }
     const std::lock_guard lock{to.mutex};
     if (to.says != SY_OK) std::snprintf(error->text, sizeof error->text, "no such command");
     for (std::size_t i = 0; i < count && to.says == SY_OK; ++i) {

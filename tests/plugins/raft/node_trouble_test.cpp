@@ -351,6 +351,39 @@ TEST_F(RaftTrouble, PutsNoStateInTheLogsPlaceThatNobodyHasRead) {
   EXPECT_EQ(restored.get().status, SY_AGAIN);
 }
 
+TEST_F(RaftTrouble, GivesABatchThatWasGivenUpToTheNextStateMachine) {
+  lead_with_one();
+  one.applies = false;
+  one.dawdles = true;
+  auto applied = begin_call(Call::Propose{"b", {}});
+  ASSERT_TRUE(comes([&] { return one.applies.load(); }));
+  node->unbind(one.registration());
+  node->bind(two.machine());
+  EXPECT_EQ(applied.get().result, "2");
+  EXPECT_THAT(two.written(), testing::ElementsAre("a", "b"));
+}
+
+TEST_F(RaftTrouble, EndsWithoutWaitingForABatch) {
+  lead_with_one();
+  one.applies = false;
+  one.dawdles = true;
+  auto applied = begin_call(Call::Propose{"b", {}});
+  ASSERT_TRUE(comes([&] { return one.applies.load(); }));
+  node->let_go(); // as in a swap of raft that is undone
+  EXPECT_EQ(applied.get().status, SY_CANCELLED);
+  one.dawdles = false;
+  node->begin({});
+  EXPECT_TRUE(adds_nonvoter("s3"));
+  EXPECT_EQ(apply("c"), "3");
+}
+
+TEST_F(RaftTrouble, TakesACancelThatNobodyHasAskedForAsAFailure) {
+  lead_with_one();
+  one.says = SY_CANCELLED;
+  static_cast<void>(begin_call(Call::Propose{"b", {}}));
+  EXPECT_TRUE(comes([&] { return !trouble().empty(); }));
+}
+
 TEST_F(RaftTrouble, KeepsTheOnlySnapshotWhenTheSameIsAskedForAgain) {
   one.persistent = true;
   lead_with_one();

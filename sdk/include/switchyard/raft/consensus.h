@@ -36,6 +36,11 @@ typedef struct sy_raft_results {
   /* The result of the `position`-th entry of the batch, copied: what its propose ends with where it
    * was proposed. At most once for each; without it the result is empty. Inside apply only. */
   void (*set)(const struct sy_raft_results* results, size_t position, sy_bytes result);
+
+  /* SY_CANCELLED: a swap or a stop waits for this batch. apply may go on, or return that with
+   * nothing of the batch in its state: it comes again. Quick. Inside apply only; not of every
+   * provider (SY_HAS). */
+  sy_status (*go_on)(const struct sy_raft_results* results);
 } sy_raft_results;
 
 /* Takes the bytes of a snapshot. */
@@ -92,7 +97,8 @@ typedef struct sy_raft_machine {
   uint64_t (*applied)(void* context);
 
   /* Applies `count` committed commands, in the order of their indexes, which may have gaps. Must do
-   * the same on every server. What is not SY_OK is final: nothing more is applied here. */
+   * the same on every server. What is not SY_OK is final, but for what go_on has said: nothing more
+   * is applied here. */
   sy_status (*apply)(
       void* context,
       const sy_raft_entry* entries,

@@ -112,6 +112,7 @@ private:
 ///     void restored(bool keep);
 ///
 /// and, if it wants to be told, void leadership(const sy_raft_leadership&) and void placed(bool).
+/// An apply that may take long has a GoOn behind its entries.
 /// apply, capture, restore and what writes report by throwing Failure; applied must not throw, and
 /// what the others throw is logged. Made and destroyed on control.
 template <class T>
@@ -122,6 +123,10 @@ public:
 
   /// The next bytes, none at the end. Throws Failure.
   using Source = std::function<std::span<const std::byte>()>;
+
+  /// Throws Failure when a swap waits for the batch. Called only while nothing of that is in the
+  /// state.
+  using GoOn = std::function<void()>;
 
   /// `machine` outlives this. Throws Failure when another one is registered.
   RaftMachine(const Host& host, T& machine, std::uint32_t flags = 0)
@@ -179,7 +184,17 @@ private:
       const sy_raft_results* results,
       sy_error* error) noexcept {
     return at_boundary(error, [&] {
-      const std::vector<std::string> made = self(context).apply(std::span{entries, count});
+      const std::span batch{entries, count};
+      std::vector<std::string> made;
+      if constexpr (requires(T & t) { t.apply(batch, GoOn{}); }) {
+        made = self(context).apply(batch, [results] {
+          if (!SY_HAS(results, sy_raft_results, go_on)) return;
+          if (const auto status = results->go_on(results); status != SY_OK)
+            throw Failure{status, "the batch is given up"};
+        });
+      } else {
+        made = self(context).apply(batch);
+      }
       for (std::size_t at = 0; at < made.size(); ++at)
         results->set(results, at, {made[at].data(), made[at].size()});
     });
