@@ -7,7 +7,7 @@ namespace switchyard::catalog {
 namespace {
 
 // More than that in the moment of a swap fail: their clients ask again.
-constexpr std::size_t kCallsMax = 4096;
+constexpr std::size_t kCallsMax = 65'536;
 
 struct Counted {
   Outstanding::Token token; ///< goes last
