@@ -103,6 +103,19 @@ class LargeState(Clustered):
         answer = resolver.receive()[1]
         self.assertEqual((answer[3] & 15, answer[7] > 0), (0, True), "NOERROR, and a record")
 
+    def test_is_handed_over_while_all_of_it_is_deleted(self):
+        """The command is answered by whichever version comes to its end."""
+        (member,) = self.cluster(1)
+        until(lambda: put(member.at, "ready", b""), "a leader")
+        member.client("KVS.Apply", "-fill", str(KEYS))
+        connection = Connection(member.server.address)
+        self.addCleanup(connection.socket.close)
+        connection.send(wire.request(1, "KVS.Apply", pack({"Op": "delete-tree", "DirEnt": {"Key": ""}})))
+        command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        self.assertEqual(connection.receive()[0], "")
+        connection.send(wire.request(2, "KVS.ListKeys", pack(OPTIONS)))
+        self.assertFalse(connection.receive()[1]["Keys"])
+
     def test_is_not_restored_in_a_swap_for_a_snapshot_behind_an_election(self):
         (member,) = self.cluster(1)
         until(lambda: put(member.at, "ready", b""), "a leader")

@@ -100,13 +100,14 @@ std::uint64_t Machine::applied() {
   return store()->applied();
 }
 
-std::vector<std::string> Machine::apply(std::span<const sy_raft_entry> entries) {
+std::vector<std::string>
+Machine::apply(std::span<const sy_raft_entry> entries, const Changes::GoOn& go_on) {
   if (entries.empty()) return {};
   const sessions::Delayed delayed = [&](const std::string& key, std::chrono::nanoseconds delay) {
     lock_delays_.add(key, delay, LockDelays::Clock::now());
   };
   auto store = this->store();
-  auto transaction = store->begin();
+  auto transaction = store->begin(go_on);
   auto results = apply_all(transaction, entries, delayed);
   const auto last = entries.back().index;
   watches_.changed(last, store->commit(transaction, last));

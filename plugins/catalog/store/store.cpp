@@ -156,16 +156,23 @@ void Snapshot::scan(std::string_view prefix, std::string_view from, const Visit&
   database_->found(visit_all(*at, prefix, from, visit));
 }
 
-Changes::Changes(std::shared_ptr<Database> database, RecentRecords* recent)
+Changes::Changes(std::shared_ptr<Database> database, RecentRecords* recent, GoOn go_on)
     : database_{std::move(database)},
       recent_{recent},
+      go_on_{std::move(go_on)},
       batch_{rocksdb::BytewiseComparator(), 0, true} {}
 
 Changes::~Changes() {
   untouch(0);
 }
 
+void Changes::count_one() const {
+  constexpr std::size_t kBetweenCalls = 256;
+  if (++counted_ % kBetweenCalls == 0 && go_on_) go_on_();
+}
+
 bool Changes::get(std::string_view key, std::string& record) const {
+  count_one();
   if (const auto* known = recent_ != nullptr ? recent_->find(key) : nullptr) {
     record = *known;
     return true;
@@ -186,16 +193,22 @@ void Changes::scan(std::string_view prefix, std::string_view from, const Visit& 
       database_->rocks->DefaultColumnFamily(),
       database_->rocks->NewIterator(bounds.options),
       &bounds.options)};
-  database_->found(visit_all(*at, prefix, from, visit));
+  count_one();
+  database_->found(visit_all(*at, prefix, from, [&](std::string_view key, std::string_view record) {
+    count_one();
+    return visit(key, record);
+  }));
 }
 
 void Changes::put(std::string_view key, std::string_view record) {
+  count_one();
   throw_unless_ok(batch_.Put(slice(key), slice(record)), "a change cannot be noted");
   touched_.emplace_back(key);
   if (recent_ != nullptr) recent_->replace(key, record);
 }
 
 void Changes::erase(std::string_view key) {
+  count_one();
   throw_unless_ok(batch_.Delete(slice(key)), "a change cannot be noted");
   touched_.emplace_back(key);
   if (recent_ != nullptr) recent_->forget(key);

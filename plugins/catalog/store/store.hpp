@@ -14,6 +14,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace switchyard::catalog {
@@ -64,8 +65,11 @@ class Changes final : public Transaction {
 public:
   using Reader::scan;
 
+  /// Called after every few hundred records that are read or changed; it throws to give them up.
+  using GoOn = std::function<void()>;
+
   /// `recent`, unless null, outlives this; it is kept in step with what this reads.
-  Changes(std::shared_ptr<Database> database, RecentRecords* recent);
+  Changes(std::shared_ptr<Database> database, RecentRecords* recent, GoOn go_on = {});
   ~Changes() override;
 
   bool get(std::string_view key, std::string& record) const override;
@@ -85,8 +89,12 @@ private:
   /// As if no more than the first `count` keys had been touched.
   void untouch(std::size_t count);
 
+  void count_one() const;
+
   std::shared_ptr<Database> database_;
   RecentRecords* const recent_;
+  const GoOn go_on_;
+  mutable std::size_t counted_ = 0;
   rocksdb::WriteBatchWithIndex batch_;
   std::vector<std::string> touched_;
   std::vector<std::size_t> marks_; ///< how many keys had been touched
@@ -126,7 +134,9 @@ public:
   [[nodiscard]] std::string damage() const { return database_->damage(); }
 
   /// Changes that may be committed. One at a time, and not for longer than this lives.
-  [[nodiscard]] Changes begin() { return {database_, &recent_}; }
+  [[nodiscard]] Changes begin(Changes::GoOn go_on = {}) {
+    return {database_, &recent_, std::move(go_on)};
+  }
 
   /// Changes that are never committed: to see what a command would do.
   [[nodiscard]] Changes trial() const { return {database_, nullptr}; }

@@ -227,6 +227,26 @@ TEST(Store, TellsWhatIsDurableAndHasItAgain) {
   EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"kb"});
 }
 
+TEST(Store, KeepsNothingOfChangesThatAreGivenUp) {
+  TemporaryStore store;
+  store.apply(1, [](Transaction& transaction) { transaction.put("ka", "1"); });
+  std::string record;
+  const auto give_up = [&](const std::function<void(Changes&, const std::string&)>& each) {
+    auto changes = store->begin([] { throw Failure{SY_CANCELLED, "a swap waits"}; });
+    changes.get("ka", record); // now it is among the recent ones
+    changes.put("ka", "2");
+    for (int number = 0; number < 1000; ++number)
+      each(changes, "k" + std::to_string(number));
+  };
+  EXPECT_THROW(give_up([&](auto& changes, auto& key) { changes.get(key, record); }), Failure);
+  EXPECT_THROW(give_up([](auto& changes, auto& key) { keys_below(changes, key); }), Failure);
+  EXPECT_THROW(give_up([](auto& changes, auto& key) { changes.put(key, ""); }), Failure);
+  EXPECT_THROW(give_up([](auto& changes, auto& key) { changes.erase(key); }), Failure);
+  ASSERT_TRUE(store->begin().get("ka", record));
+  EXPECT_EQ(record, "1");
+  EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"ka"});
+}
+
 TEST(WhileOpen, GivesLongReadsOfEitherKindUp) {
   constexpr std::size_t kKeys = 1000;
   TemporaryStore store;
