@@ -3,7 +3,6 @@
 #include <host/file/read_file.hpp>
 #include <host/plugin/generations.hpp>
 #include <host/plugin/source.hpp>
-#include <host/plugin/trust.hpp>
 #include <host/plugin/verify.hpp>
 #include <host/swap/hand_over.hpp>
 #include <host/swap/swap_records.hpp>
@@ -71,14 +70,18 @@ std::string configured_sha256(
   return {};
 }
 
+/// Whether its copy is what it was, and can be `plugin`, whatever that pins.
+OrRefusal<std::string> judge_copy(const KeptVersion& version, PluginConfig plugin) {
+  plugin.sha256 = version.sha256;
+  return judge_library({plugin.name, version.copy, "the command line"}, plugin);
+}
+
 /// Why `record` is not to be used with what `plugin` says; empty: nothing is known against it.
-std::string outdated(const SwapRecord& record, PluginConfig plugin) {
+std::string outdated(const SwapRecord& record, const PluginConfig& plugin) {
   const auto& version = in_use(record);
   if (!plugin.sha256.empty() && plugin.sha256 != version.sha256)
     return "sha256 in the configuration names another";
-  plugin.sha256 = version.sha256;
-  // The host may be another than the one it came to.
-  const auto judged = judge_library({plugin.name, version.copy, "the command line"}, plugin);
+  const auto judged = judge_copy(version, plugin); // the host may be another than it came to
   if (judged || says_nothing_of_the_file(judged.error())) return {};
   using enum RefusalCode;
   const auto code = judged.error().code;
@@ -271,10 +274,12 @@ KeptVersion SwapRecords::keep(const Instance& generation, std::string_view confi
   return version;
 }
 
-/// A signature beside its copy is no older than its own: the operator may have signed that anew.
-KeptVersion SwapRecords::keep_outgoing(const Instance& generation, std::string_view configured) {
+/// A signature beside its copy stays if it is trusted: its own may be of a key that has gone.
+KeptVersion SwapRecords::keep_outgoing(
+    const Instance& generation, const PluginConfig& table, std::string_view configured) {
   auto version = keep(generation, configured);
-  if (read_signature(version.copy).size() == kSignatureSize) owed_[version.copy].signature.clear();
+  if (!table.trusted_keys.empty() && judge_copy(version, table))
+    owed_[version.copy].signature.clear();
   return version;
 }
 
@@ -288,7 +293,7 @@ void SwapRecords::on_trial(
   auto known = records_.find(plugin.name());
   untried_[plugin.name()] = known == records_.end() ? std::nullopt : std::optional{known->second};
   if (known == records_.end() || in_use(known->second).sha256 != before.sha256()) {
-    SwapRecord record{.now = keep_outgoing(before, configured), .before = {}};
+    SwapRecord record{.now = keep_outgoing(before, table, configured), .before = {}};
     known = records_.insert_or_assign(plugin.name(), std::move(record)).first;
   }
   // An upgrade may have exchanged the file since that was committed.
@@ -357,7 +362,7 @@ std::string SwapRecords::committed(
         .before = std::nullopt,
         .rolled_back = rolled_back || goes_back(serving)};
     if (before != nullptr) {
-      record.before = keep_outgoing(*before, configured);
+      record.before = keep_outgoing(*before, plugin.config(), configured);
       record.one_way = HandOver::one_way(*before, serving);
     } else if (known != records_.end() && !serving.manifest()->exclusive) { // else perhaps one way
       record.before = in_use(known->second);
@@ -411,13 +416,12 @@ SwapRecords::held_against(std::string_view plugin, std::string_view sha256) cons
          ") was quarantined for crashing the server";
 }
 
-std::optional<std::string> SwapRecords::unsigned_before(PluginConfig plugin) const {
+std::optional<std::string> SwapRecords::unsigned_before(const PluginConfig& plugin) const {
   const auto found = records_.find(plugin.name);
   if (found == records_.end() || plugin.trusted_keys.empty()) return std::nullopt;
   const auto& record = found->second;
   if (!record.before || record.quarantined || record.one_way) return std::nullopt;
-  plugin.sha256.clear();
-  const auto judged = judge_library({plugin.name, record.before->copy, {}}, plugin);
+  const auto judged = judge_copy(*record.before, plugin);
   using enum RefusalCode;
   if (judged || (judged.error().code != SignatureMissing && judged.error().code != SignatureWrong))
     return std::nullopt;

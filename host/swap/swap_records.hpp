@@ -93,7 +93,7 @@ public:
   [[nodiscard]] OrRefusal<std::string> before(std::string_view plugin);
 
   /// A warning when the keys of `plugin` do not vouch for that one.
-  [[nodiscard]] std::optional<std::string> unsigned_before(PluginConfig plugin) const;
+  [[nodiscard]] std::optional<std::string> unsigned_before(const PluginConfig& plugin) const;
 
   /// Whether the operator has left that one by a rollback.
   [[nodiscard]] bool rolled_back(std::string_view plugin) const;
@@ -133,7 +133,8 @@ private:
 
   /// `configured`: the sha256 of the file that plugins.toml names.
   KeptVersion keep(const Instance& generation, std::string_view configured);
-  KeptVersion keep_outgoing(const Instance& generation, std::string_view configured);
+  KeptVersion
+  keep_outgoing(const Instance& generation, const PluginConfig& table, std::string_view configured);
   void discard(std::string_view plugin);
   void committed_again(const Instance& serving, std::string_view configured);
   [[nodiscard]] bool goes_back(const Instance& serving) const;

@@ -104,6 +104,19 @@ class Trust(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_or_by_a_restart_which_leaves_the_copy_as_it_was_signed(self):
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        self.install(self.sound, self.good.name)
+        self.sign_all_with_a_new_key()
+        self.ask("reload")
+        process.stop()
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        self.swap(self.other)
+        self.ask("plugin", "rollback", "swapped")
+        process.stop()
+
     def test_a_reload_tells_of_a_key_that_was_exchanged(self):
         self.sign_all_with_a_new_key()
         process = self.start()
