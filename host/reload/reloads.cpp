@@ -403,7 +403,6 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
     all.push_back(fresh.generation);
   for (auto& fresh : fresh_) {
     auto fits = may_overlap(*fresh.generation, all, plugins_.removed, plugins());
-    if (fits && !fresh.joins) fits = reloads_.around.swaps.may_restart_users(*fresh.plugin);
     if (fits) fits = plan_hand_over(fresh);
     if (fits)
       fits = reloads_.around.plugins.records.no_step_back(fresh.name(), fresh.generation->sha256());

@@ -714,11 +714,6 @@ std::optional<Refusal> Swaps::not_now(std::string_view name) const {
   return plugin == nullptr ? std::nullopt : state_->not_now(*plugin);
 }
 
-OrRefusal<void> Swaps::may_restart_users(const Generations& provider) const {
-  if (auto refusal = state_->no_restart_now(provider)) return *std::move(refusal);
-  return {};
-}
-
 std::optional<std::string> Swaps::open() const {
   if (state_->current.empty()) return std::nullopt;
   const auto& [plugin, swap] = *state_->current.begin();

@@ -52,9 +52,6 @@ public:
   /// Why plugin `name` cannot be replaced now.
   [[nodiscard]] std::optional<Refusal> not_now(std::string_view name) const;
 
-  /// Whether those can be swapped that the candidate of `provider` would have restarted.
-  [[nodiscard]] OrRefusal<void> may_restart_users(const Generations& provider) const;
-
   /// A sentence while a swap is under way or in its window.
   [[nodiscard]] std::optional<std::string> open() const;
 

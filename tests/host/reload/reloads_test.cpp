@@ -230,12 +230,6 @@ TEST_F(Reloading, KeepsOneWhoseFileAloneIsAnotherForAUserThatIsAboutToPinIt) {
   EXPECT_TRUE(plugin("pins").serving().health());
 }
 
-TEST_F(Reloading, KeepsOneWhoseNewInterfaceWouldRestartAPinnedUser) {
-  start({{"first", "one"}, {"bell", "bell_optional"}, {"ear", "ear_pin"}});
-  write({{"first", "clock"}, {"bell", "bell_optional"}, {"ear", "ear_pin"}});
-  EXPECT_THAT(reload(), HasSubstr("restarted with it: plugin bell: "));
-}
-
 TEST_F(Reloading, PutsNoProviderOfAnotherNameUnderAUserThatHasRulesForASwap) {
   start({{"clock", "clock"}, {"again", "alarm_restart"}, {"first", "alarm_drain_first"}});
   write({{"watch", "clock_too"}, {"again", "alarm_restart"}});
