@@ -65,7 +65,7 @@ public:
   // What RaftMachine asks for.
   std::uint64_t applied();
   std::vector<std::string>
-  apply(std::span<const sy_raft_entry> entries, const Changes::GoOn& go_on = {});
+  apply(std::span<const sy_raft_entry> entries, const Changes::GoOn& go_on);
   std::function<void(Sink)> capture();
   void restore(std::uint64_t index, const Source& source);
   void restored(bool keep);
