@@ -2,13 +2,13 @@
 #include <host/check/verdicts.hpp>
 #include <host/plugin/elf.hpp>
 #include <host/plugin/probe.hpp>
+#include <host/plugin/refusal.hpp>
 #include <host/plugin/staging.hpp>
 #include <host/plugin/verify.hpp>
 
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <system_error>
 
 namespace switchyard::host {
 
@@ -90,7 +90,7 @@ std::optional<Examined> examine_file(const PluginCheck& trial, CaseResult& resul
   }
   const MappedFile file{*staged};
   if (file.error() != 0) {
-    result.find(path + " cannot be read: " + std::generic_category().message(file.error()));
+    result.find(path + " cannot be read: " + error_text(file.error()));
     return std::nullopt;
   }
   auto verified = verify_plugin(name, path, file.bytes(), trial.isolation);

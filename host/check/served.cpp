@@ -4,6 +4,7 @@
 #include <host/file/read_file.hpp>
 #include <host/log/clean.hpp>
 #include <host/plugin/child_process.hpp>
+#include <host/plugin/refusal.hpp>
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
@@ -101,9 +102,7 @@ void pause() {
 } // namespace
 
 boost::system::result<Served, std::string> Served::start(const ServedPlugin& what) {
-  const auto failed = [](const char* step) {
-    return std::string{step} + ": " + std::generic_category().message(errno);
-  };
+  const auto failed = [](const char* step) { return std::string{step} + ": " + error_text(errno); };
   std::error_code ec;
   auto pattern = (fs::temp_directory_path(ec) / "XXXXXX").string();
   if (::mkdtemp(pattern.data()) == nullptr) return failed("no directory for the trial");

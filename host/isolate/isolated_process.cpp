@@ -1,5 +1,6 @@
 #include <host/isolate/isolated_command.hpp>
 #include <host/isolate/isolated_process.hpp>
+#include <host/plugin/refusal.hpp>
 
 #include <sys/wait.h>
 
@@ -9,7 +10,6 @@
 #include <cstring>
 #include <poll.h>
 #include <string_view>
-#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -45,7 +45,7 @@ std::string ending(int wait_status) {
 std::optional<std::string>
 IsolatedProcess::start(const std::string& request, std::size_t loops, Clock::time_point until) {
   const auto failed = [](int error) {
-    return "its process cannot be started: " + std::generic_category().message(error);
+    return "its process cannot be started: " + error_text(error);
   };
   const auto file = file_of(request);
   auto output = ChildPipe::make();

@@ -6,6 +6,7 @@
 #include <host/isolate/stand_in.hpp>
 #include <host/log/clean.hpp>
 #include <host/plugin/control_call.hpp>
+#include <host/plugin/refusal.hpp>
 #include <host/services/failure.hpp>
 #include <host/services/instance_services.hpp>
 #include <host/services/signals_blocked.hpp>
@@ -209,10 +210,7 @@ sy_status StandIn::init(const sy_host* host, sy_string settings, sy_error* error
   services_ = &InstanceServices::of(host);
   wake_ = FileDescriptor{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   if (!wake_.open())
-    return fail(
-        error,
-        SY_LIMIT,
-        "its process cannot be started: " + std::generic_category().message(errno));
+    return fail(error, SY_LIMIT, "its process cannot be started: " + error_text(errno));
   limit_ = around_.config.limits.control_timeout;
   const auto& config = plugin_.coming ? *plugin_.coming : around_.config;
   IsolatedRequest request{plugin_, {settings.data, settings.size}, SY_LOG_TRACE, config};
