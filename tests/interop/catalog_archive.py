@@ -21,8 +21,9 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "dialogues"))
 
 from catalog_nodes import LIMIT, Clustered, Member  # first: it says where the others are
-from backups import RESTORE, ask, split
+from backups import RESTORE, SAVE, ask, split
 from callers import Callers
+from certificates import Authority
 import consul
 from process import freeze
 from raft_nodes import address, until
@@ -217,6 +218,25 @@ class Archives(Clustered):
             command("plugin", "swap", "catalog", "--socket", member.server.socket)
             self.assertEqual(silent.recv(1), b"")
         self.assertEqual(held(member), {"a/key": VALUE})
+
+    def test_a_swap_waits_for_no_dial_to_a_silent_leader(self):
+        authority = Authority(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-"))) / "ca")
+        certificate, key = authority.issue("server")
+        tls = {"ca": authority.certificate, "certificate": certificate, "key": key, "verify_outgoing": True}
+        members = self.cluster(2, tls=tls, raft={"verify_incoming_name": False})
+        until(lambda: put(members[0].at, "a/key", b"1"), "a leader")
+        follower, leader = sorted(members, key=lambda member: member.server.metrics()["switchyard_raft_leader"])
+        patient = follower.server.file.read_text().replace('"1s"', '"60s"').replace("[limits]\n", '[limits]\ndial_timeout = "60s"\n')
+        follower.server.file.write_text(patient)
+        command("reload", "--socket", follower.server.socket)
+        until(lambda: put(follower.at, "a/key", b"2"), "it knows the leader again")
+        before = follower.server.metrics()["switchyard_host_connections_accepted_total"]
+        freeze(leader.server.pid)  # its kernel takes the connection, and nobody answers the handshake
+        with socket.create_connection(split(follower.at), LIMIT) as client:
+            client.sendall(b"\x05" + pack({"Op": SAVE}))
+            until(lambda: follower.server.metrics()["switchyard_host_connections_accepted_total"] >= before + 2, "the client and the dial")
+            command("plugin", "swap", "catalog", "--socket", follower.server.socket)
+            self.assertEqual(client.recv(1), b"")
 
     def test_a_follower_that_stops_tells_of_no_restore_that_it_has_not_passed_on(self):
         members = self.cluster(2)

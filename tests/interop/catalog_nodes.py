@@ -17,7 +17,7 @@ SECONDS = 20 if SOAK else 1
 class Member:
     """One of ours, whose directories outlive it."""
 
-    def __init__(self, directory, name, at, founders, tls=None, catalog=()):
+    def __init__(self, directory, name, at, founders, tls=None, catalog=(), raft=()):
         self.name, self.at, self.tls = name, at, tls
         self.plugins = {
             "raft": {
@@ -30,6 +30,7 @@ class Member:
                     "heartbeat_timeout": "1s",  # a busy machine has to keep it
                     "election_timeout": "1s",
                     "lease_timeout": "1s",
+                    **dict(raft),
                 },
             },
             "catalog": {"library": "catalog.so", "config": {"data_dir": f"{directory}/catalog-{name}", **dict(catalog)}},

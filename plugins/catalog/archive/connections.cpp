@@ -13,11 +13,11 @@ namespace {
 constexpr std::size_t kThreads = 4;
 constexpr std::size_t kConnectionsMax = 32;
 
-// For a connection to another server; a swap may have to wait for it.
-constexpr std::chrono::nanoseconds kDialLimit = std::chrono::seconds{3};
-
 // How long raft may take to answer what it was given before.
 constexpr std::chrono::seconds kRaftLimit{5};
+
+// Connections to other servers are begun there.
+constexpr std::uint32_t kDiallingLoop = 0;
 
 // For a majority to have another state.
 constexpr std::chrono::nanoseconds kRestoreLimit = std::chrono::minutes{10};
@@ -27,6 +27,7 @@ constexpr std::chrono::nanoseconds kRestoreLimit = std::chrono::minutes{10};
 /// A connection to another server on its way.
 struct ArchiveConnections::Dialled {
   ArchiveConnections& connections;
+  const Line& client;
   std::string address;
   std::promise<std::shared_ptr<Line>> line;
 };
@@ -85,6 +86,7 @@ void ArchiveConnections::end_all() {
   const std::lock_guard lock{mutex_};
   for (const auto& line : lines_)
     line->end(SY_CLOSE_DRAINED);
+  if (!lines_.empty()) static_cast<void>(loops_.post(kDiallingLoop, [this] { cancel_dials(); }));
 }
 
 sy_status ArchiveConnections::serve(Connection& offered) {
@@ -157,11 +159,12 @@ void ArchiveConnections::restore_ended() {
   --restoring_;
 }
 
-std::shared_ptr<Line> ArchiveConnections::dial(const std::string& address) {
-  auto dialled = std::make_unique<Dialled>(Dialled{*this, address, {}});
+std::shared_ptr<Line> ArchiveConnections::dial(const std::string& address, const Line& client) {
+  auto dialled = std::make_unique<Dialled>(Dialled{*this, client, address, {}});
   auto line = dialled->line.get_future();
-  const auto error = loops_.post(
-      0, [this, dialled = std::move(dialled)]() mutable { begin_dial(std::move(dialled)); });
+  const auto error = loops_.post(kDiallingLoop, [this, dialled = std::move(dialled)]() mutable {
+    begin_dial(std::move(dialled));
+  });
   if (error) throw Failure{error.value(), "this server is going away"};
   return line.get();
 }
@@ -174,18 +177,27 @@ void ArchiveConnections::begin_dial(std::unique_ptr<Dialled> dialled) {
   options.use_certificate = 1;
   options.address = to_c(std::string_view{dialled->address});
   options.server_name = to_c(std::string_view{server_.config().server_name});
-  options.timeout = static_cast<std::uint64_t>(kDialLimit.count());
-  const auto* host = server_.host().get();
-  const auto status = server_.host().require<sy_dial>().dial(
-      host, &options, &ArchiveConnections::dialled, dialled.get());
+  const auto& host = server_.host();
+  const auto status = dialled->client.ended() // then cancel_dials() may have been here already
+                          ? SY_CANCELLED
+                          : host.require<sy_dial>().dial(
+                                host.get(), &options, &ArchiveConnections::dialled, dialled.get());
+  dials_.insert(dialled.get());
   auto* const context = dialled.release();
   if (status != SY_OK) ArchiveConnections::dialled(context, status, nullptr, nullptr);
+}
+
+void ArchiveConnections::cancel_dials() const {
+  const auto& host = server_.host();
+  for (auto* const dialled : dials_)
+    host.require<sy_dial>().cancel(host.get(), dialled);
 }
 
 void ArchiveConnections::dialled(
     void* context, sy_status status, sy_connection* raw, const sy_error* error) {
   const std::unique_ptr<Dialled> dialled{static_cast<Dialled*>(context)};
   auto& self = dialled->connections;
+  self.dials_.erase(dialled.get());
   if (status != SY_OK) {
     std::string why = error == nullptr ? "" : static_cast<const char*>(error->text);
     if (why.empty()) why = "the leader was not dialled: " + to_error_code(status).message();

@@ -40,7 +40,7 @@ public:
   /// Takes no more; `done` is called once the last has ended. [control]
   void leave(std::function<void()> done);
 
-  /// Any thread.
+  /// Dials too. Any thread.
   void end_all();
 
   /// Moves the connection out of `offered`, or says why not. [loop]
@@ -49,9 +49,9 @@ public:
   /// A connection waits for a thread. Any thread.
   [[nodiscard]] bool crowded() const noexcept;
 
-  /// A connection to the server at `address` that speaks this protocol; to be given to end().
-  /// Throws Failure. [a thread of this]
-  [[nodiscard]] std::shared_ptr<Line> dial(const std::string& address);
+  /// A connection to the server at `address` that speaks this protocol, for `client`; to be given
+  /// to end(). Throws Failure. [a thread of this]
+  [[nodiscard]] std::shared_ptr<Line> dial(const std::string& address, const Line& client);
 
   /// Becomes SY_OK when the state here is not stale. [a thread of this]
   [[nodiscard]] std::future<sy_status> verify();
@@ -70,6 +70,7 @@ private:
   [[nodiscard]] bool begin_restore();
   void restore_ended();
   void begin_dial(std::unique_ptr<Dialled> dialled);
+  void cancel_dials() const;
   static void dialled(void* context, sy_status status, sy_connection* raw, const sy_error* error);
 
   Server& server_;
@@ -78,6 +79,7 @@ private:
   Workers workers_;
   Outstanding outstanding_;                ///< what raft has still to say
   std::atomic<std::size_t> dialogues_ = 0; ///< that are held, or wait for a thread
+  std::set<Dialled*> dials_;               ///< under way; only their loop looks here
   std::mutex mutex_;
   bool open_ = false;
   bool closed_ = false;       ///< unlike one that leaves, it lets no dialogue come to its end

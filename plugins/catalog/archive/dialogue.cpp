@@ -148,7 +148,7 @@ bool Dialogue::leads(const consul::SnapshotRequest& request) const {
 
 /// The leader is told the same, and what it says is the answer.
 void Dialogue::forward(const std::string& address) {
-  const auto leader = connections_.dial(address);
+  const auto leader = connections_.dial(address, client_);
   try {
     if (client_.ended()) throw Failure{SY_CANCELLED, "the connection has ended"};
     pass_on_request(*leader);
