@@ -17,7 +17,7 @@ struct KeptVersion {
   std::string sha256; ///< of it
   std::string version;
   std::string source;      ///< where it came from
-  bool configured = false; ///< it is what plugins.toml said
+  bool configured = false; ///< it is what plugins.toml said, and hides no upgrade of that
 
   friend bool operator==(const KeptVersion&, const KeptVersion&) = default;
 };

@@ -70,6 +70,12 @@ std::string configured_sha256(
   return {};
 }
 
+/// Whether the file, which has named one of the two versions of a quarantine, names a third one.
+bool is_upgraded(const SwapRecord& record, std::string_view configured) {
+  return (record.now.configured || record.before->configured) && !configured.empty() &&
+         configured != record.now.sha256 && configured != record.before->sha256;
+}
+
 /// Whether its copy is what it was, and can be `plugin`, whatever that pins.
 OrRefusal<std::string> judge_copy(const KeptVersion& version, PluginConfig plugin) {
   plugin.sha256 = version.sha256;
@@ -173,6 +179,13 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
     if (!record.quarantined && !record.now.configured &&
         configured_sha256(config.host, plugin) == record.now.sha256) {
       installed_.insert(plugin.name);
+      continue;
+    }
+    if (record.quarantined && is_upgraded(record, configured_sha256(config.host, plugin))) {
+      sentences.push_back(
+          about(plugin.name, record.now) + " is quarantined no more, for \"" + plugin.library +
+          "\" is another version by now: that is started");
+      unused_.insert(plugin.name);
       continue;
     }
     const auto own = sha256_of(host::source_of(config.host, plugin));
@@ -294,11 +307,12 @@ void SwapRecords::on_trial(
   untried_[plugin.name()] = known == records_.end() ? std::nullopt : std::optional{known->second};
   if (known == records_.end() || in_use(known->second).sha256 != before.sha256()) {
     SwapRecord record{.now = keep_outgoing(before, table, configured), .before = {}};
+    record.now.configured = plugin.config().swapped.empty();
     known = records_.insert_or_assign(plugin.name(), std::move(record)).first;
   }
-  // An upgrade may have exchanged the file since that was committed.
+  // An upgrade may have exchanged the file. It is held back only if it is what is tried.
   auto& now = known->second.now;
-  now.configured = now.configured && now.sha256 == configured;
+  now.configured = now.configured && !trial.configured;
   known->second.on_trial = std::move(trial);
   save();
 }
@@ -361,6 +375,9 @@ std::string SwapRecords::committed(
         .now = keep(serving, configured),
         .before = std::nullopt,
         .rolled_back = rolled_back || goes_back(serving)};
+    // An upgrade in its window is not to be hidden by it.
+    if (known != records_.end() && known->second.on_trial && known->second.on_trial->configured)
+      record.now.configured = true;
     if (before != nullptr) {
       record.before = keep_outgoing(*before, plugin.config(), configured);
       record.one_way = HandOver::one_way(*before, serving);

@@ -160,6 +160,33 @@ class Swapped(VersionCase):
         self.assertRegex(process.log, r"plugin swapped: version 1\.0\.0 .* has not come to the end of its trial")
         process.stop()
 
+    def test_one_that_fails_hides_no_upgrade(self):
+        process = self.start()
+        for name in "first.so", "second.so":  # without a record, and with one
+            upgrade = self.another(name)
+            self.install(upgrade, self.good.name)
+            begin_canary(self, self.other)
+            self.ask("plugin", "rollback", "swapped")
+            process.stop()
+            process = self.start()
+            self.assertEqual(self.plugin()["sha256"], hashlib.sha256(upgrade.read_bytes()).hexdigest())
+            self.install(self.another("between-" + name), self.good.name)
+            self.ask("reload")
+        process.stop()
+
+    def test_nor_does_the_configured_one_hide_an_upgrade_in_its_window(self):
+        self.window = "60s"
+        self.write()
+        process = self.start()
+        self.install(self.other, self.good.name)
+        self.ask("plugin", "swap", "swapped")
+        upgrade = self.another("third.so")
+        self.install(upgrade, self.good.name)
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], hashlib.sha256(upgrade.read_bytes()).hexdigest())
+        process.stop()
+
     def test_a_reload_makes_the_servers_own_rollback_a_thing_of_the_past(self):
         self.window = "60s"
         self.write()
@@ -495,6 +522,16 @@ class Crashes(VersionCase):
         self.ask("reload")  # it names what serves
         self.assertNotIn("quarantine", self.ask("status"))
         self.assertEqual(self.says(), b"good\n")
+        process.stop()
+
+    def test_hide_no_upgrade(self):
+        self.quarantine().stop()
+        upgrade = self.another("other.so")
+        self.install(upgrade, self.good.name)
+        process = self.start()
+        self.assertIn("is quarantined no more", process.log)
+        self.assertEqual(self.plugin()["sha256"], hashlib.sha256(upgrade.read_bytes()).hexdigest())
+        self.assertNotIn("quarantine", self.ask("status"))
         process.stop()
 
     def test_of_a_file_installed_over_the_one_before_quarantine_it_too(self):
