@@ -127,7 +127,8 @@ std::string refuse(const CertificateOrder& order, const std::string& path) {
 OrFailure<Certificate> create(const CertificateOrder& order, Written& written) {
   const auto path = order.dir + "/" + (order.client.empty() ? "server" : order.client);
   if (auto refusal = refuse(order, path); !refusal.empty()) return CertificateFailure{refusal};
-  mkdir(order.dir.c_str(), 0755);
+  // Whatever the umask: the server's user has to get at the files, which have modes of their own.
+  if (mkdir(order.dir.c_str(), 0755) == 0) chmod(order.dir.c_str(), 0755);
 
   const auto now = std::time(nullptr);
   const auto authority = authority_in(order.dir, now, written);

@@ -297,6 +297,11 @@ class Certificates(CommandLine):
             ["openssl", *arguments], cwd=self.directory / "tls", capture_output=True, text=True, timeout=60
         ).stdout  # fmt: skip
 
+    def test_the_servers_user_gets_at_the_files_whatever_the_umask(self):
+        self.addCleanup(os.umask, os.umask(0o077))
+        self.assertEqual(self.create().returncode, DONE)
+        self.assertEqual((self.directory / "tls").stat().st_mode & 0o777, 0o755)
+
     def test_a_server_takes_one_command(self):
         os.umask(0o022)
         done = self.create("--dc", "dc2", "--domain", "example", "--days", "7")
