@@ -20,6 +20,7 @@
 #include <boost/json/array.hpp>
 #include <spdlog/spdlog.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 
 #include <cerrno>
 #include <chrono>
@@ -188,6 +189,15 @@ public:
     std::error_code error;
     std::filesystem::create_directories(directory, error);
     if (error) return "host.data_dir " + directory + " cannot be made: " + error.message();
+
+    struct stat found {};
+
+    // Before anything is made there: what root leaves, the server's own user could not open.
+    if (::stat(directory.c_str(), &found) == 0 && found.st_uid != 0 &&
+        found.st_uid != ::geteuid()) {
+      return "host.data_dir " + directory + " belongs to user " + std::to_string(found.st_uid) +
+             ": run the server as that user, or give this one a directory of its own";
+    }
     if (auto problem = open_socket()) return problem;
     // What a swap or a crash leaves there is for one server.
     held_ = FileDescriptor{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};

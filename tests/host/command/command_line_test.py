@@ -208,6 +208,14 @@ class WithServer(CommandLine):
         self.configure('[host]\ncontrol_socket = "other.sock"\n' + LISTENER, "other.toml")
         self.expect(FAILED, "", "another server has host.data_dir data: give this one its own\n", "serve", "--config", "other.toml")
 
+    @unittest.skipUnless(os.geteuid() == 0, "only root can write in the directory of another user")
+    def test_root_leaves_nothing_in_the_directory_of_the_servers_user(self):
+        self.configure(LISTENER)
+        (self.directory / "data").mkdir()
+        os.chown(self.directory / "data", 65534, 65534)
+        self.assertIn("belongs to user 65534: run the server as that user", self.run_command("serve").stderr)
+        self.assertEqual(os.listdir(self.directory / "data"), [])
+
     def test_a_broken_file_keeps_nobody_from_the_server(self):
         self.configure(LISTENER)
         self.serve()
