@@ -40,6 +40,12 @@ public:
 
   [[nodiscard]] bool is_unary() const noexcept override { return method_.kind() == SY_GRPC_UNARY; }
 
+  [[nodiscard]] std::optional<std::chrono::nanoseconds> aged() const override {
+    return environment_.peers.find(incoming_.peer())->aged;
+  }
+
+  [[nodiscard]] static bool is_direct(sy_grpc_call* call) { return from(call).aged().has_value(); }
+
   [[nodiscard]] const sy_registration* registration() const noexcept override {
     return method_.registration();
   }

@@ -13,10 +13,6 @@ namespace {
 // Reads of one direction in one turn, so that a client with much to say leaves others their share.
 constexpr int kReadsMax = 4;
 
-// A client that was told to leave and has no call open gets this long to close by itself: a call
-// that it had sent before it heard of it is here by then.
-constexpr std::chrono::seconds kLeavingTime{2};
-
 // After the last byte for a client, until it has closed; so that what it reads is not destroyed.
 constexpr std::chrono::seconds kGoodbyeTime{2};
 
@@ -377,7 +373,7 @@ void Connection::say_goodbye() {
 
 void Connection::watch_leaving() {
   if (!draining_ || finish_ || end_timer_ != nullptr || walker_.open_streams() > 0) return;
-  start_timer(end_timer_, &Connection::ran_out, kLeavingTime);
+  start_timer(end_timer_, &Connection::ran_out, loop_.leaving_time());
 }
 
 void Connection::ran_out(void* self) {

@@ -40,10 +40,11 @@ void finish(sy_grpc_call* call, sy_grpc_code code, std::string_view text, sy_byt
 
 } // namespace
 
-int Health::state_of(std::string_view service, std::uint32_t where) const {
-  const auto serving = draining_ ? HealthCheckResponse::NOT_SERVING : HealthCheckResponse::SERVING;
+int Health::state_of(std::string_view service, sy_grpc_call* call) const {
+  const auto goes = stays_ != nullptr && !stays_(call);
+  const auto serving = goes ? HealthCheckResponse::NOT_SERVING : HealthCheckResponse::SERVING;
   if (service.empty()) return serving;
-  switch (services_.presence(service, where)) {
+  switch (services_.presence(service, where_of(call))) {
   case Presence::None: return HealthCheckResponse::SERVICE_UNKNOWN;
   case Presence::Leaving: return HealthCheckResponse::NOT_SERVING;
   case Presence::Here: return serving;
@@ -58,7 +59,7 @@ void Health::check(void* context, sy_grpc_call* call, sy_bytes message) {
   int state = 0;
   {
     const std::lock_guard lock{self.mutex_};
-    state = self.state_of(*service, where_of(call));
+    state = self.state_of(*service, call);
   }
   if (state == HealthCheckResponse::SERVICE_UNKNOWN) {
     return finish(call, SY_GRPC_NOT_FOUND, "unknown service " + *service);
@@ -71,9 +72,8 @@ void Health::watch(void* context, sy_grpc_call* call, sy_bytes message) {
   auto& self = *static_cast<Health*>(context);
   auto service = service_in(message);
   if (!service) return finish(call, SY_GRPC_INTERNAL, SY_GRPC_NOT_DECODED);
-  const auto where = where_of(call);
   const std::lock_guard lock{self.mutex_};
-  auto& watch = self.watches_.emplace_back(Watch{self, call, where, std::move(*service)});
+  auto& watch = self.watches_.emplace_back(Watch{self, call, std::move(*service)});
   watch.place = std::prev(self.watches_.end());
   call->user = &watch;
   self.tell(watch);
@@ -82,7 +82,7 @@ void Health::watch(void* context, sy_grpc_call* call, sy_bytes message) {
 /// Sends the state when it is another than the client knows.
 void Health::tell(Watch& watch) {
   if (watch.sending || watch.finished) return;
-  const auto state = state_of(watch.service, watch.where);
+  const auto state = state_of(watch.service, watch.call);
   if (state == watch.told) return;
   const auto message = response(state);
   const sy_bytes bytes{message.data(), message.size()};
@@ -121,10 +121,10 @@ void Health::changed() {
     tell(watch);
 }
 
-void Health::drain() {
+void Health::drain(Stays stays) {
   {
     const std::lock_guard lock{mutex_};
-    draining_ = true;
+    stays_ = stays;
   }
   changed();
 }

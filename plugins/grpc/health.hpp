@@ -27,8 +27,11 @@ public:
   /// A service came or went: tells those who watch it.
   void changed();
 
-  /// From now on nothing takes calls. Tells everybody who watches.
-  void drain();
+  /// Whether the client of a call has not been told to go elsewhere: it is still served here.
+  using Stays = bool (*)(sy_grpc_call* call);
+
+  /// From now on nothing takes calls, but of one that `stays`. Tells everybody else who watches.
+  void drain(Stays stays);
 
   /// The service of the protocol, for both servers.
   [[nodiscard]] sy_grpc_service service() noexcept;
@@ -38,7 +41,6 @@ private:
   struct Watch {
     Health& owner;
     sy_grpc_call* call;
-    std::uint32_t where;
     std::string service;
     int told = -1; ///< the state that was sent last
     bool sending = false;
@@ -53,12 +55,12 @@ private:
   static void ended(void* self, sy_grpc_call* call);
 
   /// A HealthCheckResponse.ServingStatus; `service` is empty for the whole server.
-  [[nodiscard]] int state_of(std::string_view service, std::uint32_t where) const;
+  [[nodiscard]] int state_of(std::string_view service, sy_grpc_call* call) const;
   void tell(Watch& watch);
 
   const ServiceTable& services_;
   std::mutex mutex_;
-  bool draining_ = false; ///< under mutex_, as watches_ and all that is in them
+  Stays stays_ = nullptr; ///< from the drain on; under mutex_, as watches_ and all that is in them
   std::list<Watch> watches_;
 };
 

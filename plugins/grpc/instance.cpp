@@ -1,6 +1,7 @@
 #include <switchyard/bytes.hpp>
 #include <switchyard/failure.hpp>
 
+#include <plugins/grpc/call.hpp>
 #include <plugins/grpc/instance.hpp>
 #include <plugins/grpc/status_service.hpp>
 
@@ -24,6 +25,15 @@ constexpr std::chrono::seconds kFinishLimit{5};
 
 // How often a drain looks whether connections that were handed over have ended.
 constexpr std::chrono::milliseconds kLookInterval{100};
+
+// gRPC varies the age of a connection by a tenth, and its timer may be this late.
+constexpr std::chrono::milliseconds kAgeingLag{500};
+
+// A client that was told to leave and has no call open gets so long to close by itself, or half the
+// drain: a call that it had sent before it heard of it is here by then. An idle channel of gRPC's C
+// core reads every 5 s, and does not send a request of more than 256 KiB again.
+constexpr std::chrono::nanoseconds kLeavingTimeMin = std::chrono::seconds{2};
+constexpr std::chrono::nanoseconds kLeavingTimeMax = std::chrono::seconds{6};
 
 std::uint64_t nanoseconds(std::chrono::nanoseconds duration) {
   return static_cast<std::uint64_t>(duration.count());
@@ -55,11 +65,15 @@ Instance::Share::Share(Instance& owner, std::uint32_t index)
           owner.held_,
           owner} {}
 
-// Streams are told to end when every client knows that it should make its next call elsewhere.
+// Health says NOT_SERVING, and streams are told to end, when every client knows that it should make
+// its next call elsewhere.
 void Instance::Share::drain(void* self) {
   auto& share = *static_cast<Share*>(self);
-  share.loop.drain();
-  if (--share.instance.to_drain_ == 0) share.instance.live_calls_.ask(false);
+  auto& instance = share.instance;
+  share.loop.drain(instance.leaving_time_);
+  if (--instance.to_drain_ != 0) return;
+  instance.standard_services_.drain(&Call::is_direct);
+  instance.live_calls_.ask(false);
 }
 
 void Instance::Share::abort(void* self) {
@@ -179,7 +193,8 @@ sy_status Instance::hand_over(
     ::close(descriptor.descriptor);
     return SY_OK;
   }
-  static_cast<void>(peers_.add(descriptor.descriptor, info));
+  const auto age = config_.max_connection_age + config_.max_connection_age / 10 + kAgeingLag;
+  static_cast<void>(peers_.add(descriptor.descriptor, info, shares_.front()->loop.now() + age));
   handed_over_.add(descriptor.descriptor);
   metrics_.connection_handed_over();
   server.serve(descriptor.descriptor);
@@ -192,7 +207,9 @@ void Instance::drain(std::chrono::nanoseconds deadline, DrainDone done) {
   const auto now = loops_api_.now(host_.get());
   const auto end = nanoseconds(deadline);
   // A unary call ends by itself, unless it waits for something to happen: then it is told in time.
-  halfway_alarm_.due = now + (end - std::min(now, end)) / 2;
+  const auto half = (end - std::min(now, end)) / 2;
+  halfway_alarm_.due = now + half;
+  leaving_time_ = std::clamp(std::chrono::nanoseconds{half}, kLeavingTimeMin, kLeavingTimeMax);
   bool ended = false;
   {
     const std::lock_guard lock{mutex_};
@@ -206,7 +223,6 @@ void Instance::drain(std::chrono::nanoseconds deadline, DrainDone done) {
 
 void Instance::begin_drain() {
   if (std::exchange(draining_, true)) return;
-  standard_services_.drain();
   client_.drain();
   to_drain_ = shares_.size();
   for (const auto& share : shares_)
@@ -280,7 +296,9 @@ void Instance::hurry() {
 
 void Instance::look_after_direct() {
   if (!handed_over_.any_open()) return end_direct();
-  direct_alarm_.due = loops_api_.now(host_.get()) + nanoseconds(kLookInterval);
+  const auto now = loops_api_.now(host_.get());
+  live_calls_.ask_aged(now >= halfway_alarm_.due, std::chrono::nanoseconds{now});
+  direct_alarm_.due = now + nanoseconds(kLookInterval);
   direct_alarm_.start();
 }
 

@@ -137,7 +137,8 @@ private:
   std::unique_ptr<CompletionQueue> queue_;
   std::unique_ptr<Server> servers_[2][2]; ///< [external][direct]
   Descriptors handed_over_;
-  std::atomic<std::size_t> to_drain_ = 0; ///< loops whose clients have not been told
+  std::atomic<std::size_t> to_drain_ = 0;   ///< loops whose clients have not been told
+  std::chrono::nanoseconds leaving_time_{}; ///< as Loop::drain has it; set before loops are told
   Alarm halfway_alarm_;
   Alarm direct_alarm_;
   std::atomic<bool> direct_ended_ = false;

@@ -18,15 +18,15 @@ void LiveCalls::remove(LiveCall& call) noexcept {
 
 // Services are told without a lock: what they do may begin or end calls.
 template <class Matches>
-void LiveCalls::ask_if(bool unary, Matches matches) {
+void LiveCalls::ask_if(bool unary, bool looks, Matches matches) {
   std::vector<LiveCall*> asked;
   for (auto& shard : shards_) {
     const std::lock_guard lock{shard.mutex};
     for (auto& call : shard.calls) {
-      if (!matches(call) || (call.is_unary() && !unary)) continue;
+      if ((call.is_unary() && !unary) || !matches(call)) continue;
       if (call.begin_to_ask()) {
         asked.push_back(&call);
-      } else if (unary) {
+      } else if (looks) {
         call.cut_if_stuck();
       }
     }
@@ -36,11 +36,18 @@ void LiveCalls::ask_if(bool unary, Matches matches) {
 }
 
 void LiveCalls::ask(bool unary) {
-  ask_if(unary, [](const LiveCall&) { return true; });
+  ask_if(unary, unary, [](const LiveCall& call) { return !call.aged(); });
+}
+
+void LiveCalls::ask_aged(bool unary, std::chrono::nanoseconds now) {
+  ask_if(unary, false, [now](const LiveCall& call) {
+    const auto aged = call.aged();
+    return aged && *aged <= now;
+  });
 }
 
 void LiveCalls::ask(bool unary, const sy_registration* registration) {
-  ask_if(unary, [=](const LiveCall& call) { return call.registration() == registration; });
+  ask_if(unary, unary, [=](const LiveCall& call) { return call.registration() == registration; });
 }
 
 void LiveCalls::cut(const sy_registration* registration) {

@@ -5,9 +5,11 @@
 #include <boost/intrusive/list.hpp>
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 
 namespace switchyard::grpc {
 
@@ -31,6 +33,9 @@ public:
 
   [[nodiscard]] virtual bool is_unary() const noexcept = 0;
 
+  /// Peer::aged of its connection.
+  [[nodiscard]] virtual std::optional<std::chrono::nanoseconds> aged() const = 0;
+
   /// Whose method it calls; null: the plugin's own.
   [[nodiscard]] virtual const sy_registration* registration() const noexcept = 0;
 
@@ -47,10 +52,14 @@ public:
   /// Asks every stream to end soon, and every unary call too if `unary`. A unary call ends by
   /// itself in most cases; a stream may live for as long as its client. `unary` comes later, and is
   /// a look for cut_if_stuck(): the host repeats it for a registrant that goes. The plugin's own
-  /// drain looks once, and leaves what is stuck to its deadline.
+  /// drain looks once, and leaves what is stuck to its deadline. Not on direct connections.
   void ask(bool unary);
 
-  /// The same for calls through `registration` only.
+  /// The same on those of them that have aged by `now`, without a look. The clients of the others
+  /// have heard no GOAWAY, and would call here again.
+  void ask_aged(bool unary, std::chrono::nanoseconds now);
+
+  /// As ask() for all calls through `registration`.
   void ask(bool unary, const sy_registration* registration);
 
   /// Cuts the calls through `registration`.
@@ -58,7 +67,7 @@ public:
 
 private:
   template <class Matches>
-  void ask_if(bool unary, Matches matches);
+  void ask_if(bool unary, bool looks, Matches matches);
 
   struct Shard {
     std::mutex mutex;

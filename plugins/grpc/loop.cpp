@@ -47,7 +47,8 @@ void Loop::remove(Connection& connection) noexcept {
   check_quiet();
 }
 
-void Loop::drain() {
+void Loop::drain(std::chrono::nanoseconds leaving_time) {
+  leaving_time_ = leaving_time;
   draining_ = true;
   for (auto next = connections_.begin(); next != connections_.end();) {
     auto& connection = *next++; // it may end at once

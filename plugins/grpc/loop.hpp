@@ -55,8 +55,9 @@ public:
   void add(Connection& connection);
   void remove(Connection& connection) noexcept;
 
-  /// Asks every client to leave. From now on no connection is added.
-  void drain();
+  /// Asks every client to leave; one without a call has `leaving_time` to do so. From now on no
+  /// connection is added.
+  void drain(std::chrono::nanoseconds leaving_time);
 
   /// A connection that held `before` bytes of messages holds `now`.
   void hold(std::size_t before, std::size_t now) {
@@ -70,6 +71,8 @@ public:
   void abort();
 
   [[nodiscard]] bool draining() const noexcept { return draining_; }
+
+  [[nodiscard]] std::chrono::nanoseconds leaving_time() const noexcept { return leaving_time_; }
 
   const Host host;
   const sy_loops& api;
@@ -86,6 +89,7 @@ private:
   const std::uint32_t index_;
   std::unique_ptr<std::byte[]> scratch_;
   boost::intrusive::list<Connection, boost::intrusive::constant_time_size<false>> connections_;
+  std::chrono::nanoseconds leaving_time_{};
   bool draining_ = false;
   bool quiet_posted_ = false;
   HeldMessages& held_;

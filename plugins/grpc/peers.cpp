@@ -24,13 +24,15 @@ std::optional<int> descriptor_in(std::string_view uri) noexcept {
   return descriptor;
 }
 
-std::shared_ptr<const Peer> Peers::add(int descriptor, const sy_connection_info& info) {
+std::shared_ptr<const Peer> Peers::add(
+    int descriptor, const sy_connection_info& info, std::optional<std::chrono::nanoseconds> aged) {
   auto peer = std::make_shared<Peer>();
   peer->remote = info.remote;
   peer->server_name = view(info.server_name);
   peer->peer_names = view(info.peer_names);
   peer->tls = info.tls != 0;
   peer->known = true;
+  peer->aged = aged;
   peer->peering = is_peering_name(peer->server_name);
   auto& shard = this->shard(descriptor);
   const std::lock_guard lock{shard.mutex};

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -22,6 +23,8 @@ struct Peer {
   bool tls = false;
   bool known = false;   ///< false: its connection has ended
   bool peering = false; ///< it asked for a name for which nobody shows a certificate
+  /// Of a direct one: by then (sy_loops.now) gRPC has said GOAWAY to it, for its age.
+  std::optional<std::chrono::nanoseconds> aged;
   /// Its calls whose service waits for the next of a stream of requests.
   mutable std::atomic<std::uint32_t> reading = 0;
 };
@@ -38,7 +41,10 @@ struct Peer {
 class Peers {
 public:
   /// Remembers who is behind a descriptor, instead of who was behind the one before of that number.
-  std::shared_ptr<const Peer> add(int descriptor, const sy_connection_info& info);
+  std::shared_ptr<const Peer>
+  add(int descriptor,
+      const sy_connection_info& info,
+      std::optional<std::chrono::nanoseconds> aged = {});
 
   /// Does nothing when the number has been given to another one.
   void forget(int descriptor, const Peer& added);

@@ -26,8 +26,8 @@ public:
   /// As ServiceTable::exchange; fails for a broken descriptor set, too. [control]
   void exchange(std::span<sy_registration* const> gone, std::span<const sy_binding> come);
 
-  /// Tells who watches that nothing takes calls from now on. Any thread.
-  void drain() { health_.drain(); }
+  /// As Health::drain. Any thread.
+  void drain(Health::Stays stays) { health_.drain(stays); }
 
 private:
   ServiceTable& table_;

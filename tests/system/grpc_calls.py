@@ -13,6 +13,7 @@ import unittest
 import grpc
 import http2
 import wire
+from callers import Callers
 from certificates import Authority
 from echo_client import STEP, Echo, fields, request
 from process import settles
@@ -81,8 +82,9 @@ def every_way(test):
     return run
 
 
-def serve(**more):
+def serve(swap=None, **more):
     return Server(
+        swap=swap,
         tls=certificates,
         limits={"connections_per_client": 0},
         listeners=[
@@ -192,6 +194,44 @@ class Swapped(unittest.TestCase):
             counts = server.status()["connections"]
             self.assertEqual((counts["open"], counts["accepted"], sum(counts["closed"].values())), (0, 0, 0))
             self.assertIn("trials       grpc.internal, grpc.external\n", command("plugin", "why", "grpc", "--socket", server.socket))
+
+    def swap(self, server):
+        """To the end of the old generation."""
+        command("plugin", "swap", "grpc", "--socket", server.socket)
+        self.assertTrue(settles(lambda: len(server.status()["plugins"][0]["generations"]) == 1, STEP))
+
+    def test_a_client_that_watches_health_loses_no_call(self):
+        watches = {"loadBalancingConfig": [{"round_robin": {}}], "healthCheckConfig": {"serviceName": ""}}
+        for listener in "clear", "direct":
+            with self.subTest(listener), serve({"window": "0s"}) as server:
+                with Echo(text(server.addresses[listener]), options=[("grpc.service_config", json.dumps(watches))]) as echo:
+                    echo.say()
+                    callers = Callers(echo.say, threads=2, pause=0.002)
+                    self.swap(server)
+                    self.assertEqual(callers.end()[:3], [])
+
+    def test_a_direct_stream_is_told_to_end_once_its_client_goes_elsewhere(self):
+        with serve({"window": "0s"}, max_connection_age="4s") as server, Echo(text(server.addresses["direct"])) as echo:
+            over = threading.Event()
+            self.addCleanup(over.set)
+
+            def requests():
+                yield request(b"one")
+                over.wait(STEP)
+
+            def chat():
+                answers = echo.chat(requests(), timeout=STEP)
+                next(answers)
+                return answers
+
+            first = chat()
+            command("plugin", "swap", "grpc", "--socket", server.socket)
+            with contextlib.suppress(grpc.RpcError):
+                list(first)
+            second = chat()
+            self.assertTrue(settles(lambda: len(server.status()["plugins"][0]["generations"]) == 1, STEP))
+            self.assertTrue(second.is_active(), "it is with the new generation")
+            self.assertNotIn("was cut", server.log)
 
 
 class Drain(unittest.TestCase):

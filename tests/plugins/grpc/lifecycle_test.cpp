@@ -131,11 +131,26 @@ TEST_F(GrpcLifecycle, EndsClientsThatDoNotLeave) {
   auto drained = drain();
   ASSERT_TRUE(client.find(FrameType::GoAway));
   settle();
-  advance(2 * kSecond);
+  advance(6 * kSecond);
   const auto last = client.find(FrameType::GoAway);
   ASSERT_TRUE(last);
   EXPECT_EQ(decode_goaway(*last).last_stream, 0u);
   EXPECT_EQ(client.next(), std::nullopt);
+  client.socket().close();
+  drained.wait();
+}
+
+// An idle channel of gRPC's C core reads every 5 s.
+TEST_F(GrpcLifecycle, AnswersAClientThatReadsItsGoAwayLate) {
+  Http2Peer client{open()};
+  auto drained = drain();
+  ASSERT_TRUE(client.find(FrameType::GoAway));
+  settle();
+  advance(5 * kSecond);
+  client.call(1, kUnary);
+  finish(service.take().call, SY_GRPC_OK);
+  while (!client.find(FrameType::Headers).value().header.has(http2::Flag::EndStream)) {
+  }
   client.socket().close();
   drained.wait();
 }
@@ -153,11 +168,11 @@ TEST_F(GrpcLifecycle, WaitsForAClientThatMayStillBeReadingItsAnswer) {
   auto drained = drain();
   ASSERT_TRUE(client.find(FrameType::GoAway));
   settle();
-  advance(2 * kSecond);
+  advance(6 * kSecond);
   ASSERT_TRUE(client.find(FrameType::GoAway));
   EXPECT_EQ(client.next(), std::nullopt);
   settle();
-  advance(17 * kSecond);
+  advance(13 * kSecond);
   EXPECT_EQ(host.metric("connections"), 1);
   advance(2 * kSecond);
   drained.wait();
@@ -209,7 +224,7 @@ TEST_F(GrpcLifecycle, AsksStreamsToEndAndUnaryCallsLater) {
   finish(unary, SY_GRPC_OK, "present");
   EXPECT_EQ(outcome.get().message, "present");
   settle();
-  advance(2 * kSecond); // the library's channel over one descriptor stays
+  advance(6 * kSecond); // the library's channel over one descriptor stays
   drained.wait();
 }
 

@@ -85,6 +85,10 @@ protected:
   const std::string unknown = response(HealthCheckResponse::SERVICE_UNKNOWN);
 };
 
+bool nobody(sy_grpc_call*) {
+  return false;
+}
+
 TEST_F(HealthTest, FollowsTheRegistrant) {
   EXPECT_THAT(check("shop.Till"), Pair(SY_GRPC_NOT_FOUND, ""));
   EXPECT_THAT(check(""), Pair(SY_GRPC_OK, serving));
@@ -95,7 +99,7 @@ TEST_F(HealthTest, FollowsTheRegistrant) {
   EXPECT_THAT(check("shop.Till"), Pair(SY_GRPC_OK, not_serving));
   EXPECT_THAT(check(""), Pair(SY_GRPC_OK, serving));
   leaving = false;
-  health.drain();
+  health.drain(nobody);
   EXPECT_THAT(check("shop.Till"), Pair(SY_GRPC_OK, not_serving));
   EXPECT_THAT(check(""), Pair(SY_GRPC_OK, not_serving));
   remove();
@@ -120,7 +124,7 @@ TEST_F(HealthTest, TellsWhatHasChanged) {
   call.sent();
   health.changed(); // somebody else came
   EXPECT_FALSE(call.sends());
-  health.drain();
+  health.drain(nobody);
   EXPECT_THAT(call.messages, ElementsAre(unknown, serving, not_serving));
   call.sent();
   call.cancel();
@@ -151,7 +155,7 @@ TEST_F(HealthTest, ForgetsAClientThatHasGone) {
     call.begin(request(""));
     call.refuse(SY_CANCELLED);
     call.sent(SY_CANCELLED);
-    health.drain();
+    health.drain(nobody);
     call.cancel();
     EXPECT_EQ(call.finished.size(), 1u);
   }
