@@ -36,6 +36,7 @@ public:
   [[nodiscard]] constexpr std::chrono::milliseconds
   after(const Attempt& attempt, std::uint32_t addresses) noexcept {
     constexpr std::uint32_t kDeparturesMax = 8; // more are no upgrade: what it is told may fail it
+    constexpr std::uint32_t kRefusalsMax = 7;
     const auto [code, heard, lasted] = attempt;
     const auto left =
         heard && (code == kUnavailable || code == kUnknown || code == kFailedPrecondition);
@@ -45,14 +46,20 @@ public:
     if (unreached_ % std::min(addresses, 8U) != 0) return retry_delay(kFailedPrecondition, 1);
     // One that has lasted was a good one: whatever ended it is new. So was one that the peer has
     // taken and then left, as for a swap or another leader.
-    if (lasted || (left && departures_ <= kDeparturesMax)) failures_ = followers_ = 0;
+    const auto comes_back = left && departures_ <= kDeparturesMax;
+    if (lasted || comes_back) failures_ = followers_ = refusals_ = 0;
+    // Whatever the code: a send may have failed before the peer's status was read.
+    if (comes_back) return retry_delay(kFailedPrecondition, 1);
     // Nor does one that does not lead.
     if (code == kFailedPrecondition && ++asked_ % std::min(addresses, 8U) != 0)
       return retry_delay(code, 1);
-    const auto delay = retry_delay(code, ++(code == kFailedPrecondition ? followers_ : failures_));
-    // So a peer refuses that still has the stream of a leader who is lost, until its keepalive ends
-    // that.
-    return !heard && code == kUnknown ? std::min(delay, retry_delay(code, 2)) : delay;
+    // So a peer refuses that still has the stream before: for a moment after a swap here, and that
+    // of a leader who is lost until its keepalive ends it. 62 ms, and twice as long up to 4 s.
+    if (!heard && code == kUnknown) {
+      refusals_ = std::min(refusals_ + 1, kRefusalsMax);
+      return retry_delay(code, 2) / (1U << (kRefusalsMax - refusals_));
+    }
+    return retry_delay(code, ++(code == kFailedPrecondition ? followers_ : failures_));
   }
 
 private:
@@ -61,6 +68,7 @@ private:
   std::uint32_t asked_ = 0;     ///< servers that did not lead
   std::uint32_t followers_ =
       0; ///< rounds of them, apart from `failures_`: an election has dozens within a second
+  std::uint32_t refusals_ = 0; ///< for a stream that is there
   std::uint32_t failures_ = 0;
 };
 

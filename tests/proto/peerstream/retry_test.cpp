@@ -49,7 +49,7 @@ TEST(Retries, WaitsLongOnlyWhenNoServerLeads) {
 
 TEST(Retries, KeepsAskingAPeerThatHasAStreamStill) {
   Retries retries;
-  for (const auto delay : {2s, 4s, 4s, 4s})
+  for (const auto delay : {62ms, 125ms, 250ms, 500ms, 1000ms, 2000ms, 4000ms, 4000ms})
     EXPECT_EQ(retries.after({kUnknown}, 1), delay);
 }
 
@@ -65,15 +65,17 @@ TEST(Retries, HoldsNoElectionAgainstTheNextFailure) {
     EXPECT_EQ(retries.after({kFailedPrecondition}, 2), 8ms);
     EXPECT_EQ(retries.after({kUnavailable}, 2), 8ms);
   }
-  EXPECT_EQ(retries.after({kUnknown}, 2), 2s);
+  EXPECT_EQ(retries.after({kPermissionDenied}, 2), 2s);
 }
 
 TEST(Retries, BeginsAnewAfterEightDeparturesAtMostOrAStreamThatHasLasted) {
   Retries retries;
   for (int departure = 0; departure < 8; ++departure)
-    EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true}, 3), 2s);
-  EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true}, 3), 4s);
-  EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true, .lasted = true}, 3), 2s);
+    EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true}, 3), 8ms);
+  for (const auto delay : {2s, 4s})
+    EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true}, 3), delay);
+  EXPECT_EQ(retries.after({.code = kUnknown, .heard = true, .lasted = true}, 3), 8ms);
+  EXPECT_EQ(retries.after({kPermissionDenied}, 3), 2s);
 }
 
 } // namespace
