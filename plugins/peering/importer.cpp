@@ -96,7 +96,14 @@ Task<Outcome> Importer::vacate(const std::vector<consul::RegisterRequest>& comin
 }
 
 Task<Outcome> Importer::apply(peerstream::Exchange::Arrival arrival) {
-  if (!restores_) restores_ = server_.records().restores();
+  if (!restores_) {
+    if (auto outcome = co_await server_.barrier(); !outcome) co_return outcome;
+    restores_ = server_.records().restores();
+  }
+  co_return co_await apply_of_its_kind(std::move(arrival));
+}
+
+Task<Outcome> Importer::apply_of_its_kind(peerstream::Exchange::Arrival arrival) {
   switch (arrival.key.kind) {
   case peerstream::Kind::Service:
     return apply_service(std::move(arrival.key.name), std::move(arrival.content));
@@ -212,6 +219,7 @@ Task<Outcome> Importer::amend(std::function<void(messages::Peering&)> change) {
 }
 
 Task<Outcome> remove_imported(Server& server, std::string peer) {
+  if (auto outcome = co_await server.barrier(); !outcome) co_return outcome;
   std::vector<consul::DeregisterRequest> gone;
   for (const auto& name : server.records().imported_nodes(peer))
     gone.push_back(node_at(peer, name));

@@ -34,6 +34,7 @@ public:
   }
 
 private:
+  Task<Outcome> apply_of_its_kind(peerstream::Exchange::Arrival arrival);
   Task<Outcome> apply_service(std::string name, std::string content);
   Task<Outcome> apply_names(std::string content);
   Task<Outcome> apply_bundle(std::string content);

@@ -52,6 +52,13 @@ Task<Outcome> promote(Server& server, messages::Peering peering, Message::Open o
   return server.propose(CommandType::PeeringWrite, request);
 }
 
+messages::Peering deleted_peering() {
+  messages::Peering peering;
+  peering.set_state(messages::DELETING);
+  peering.mutable_deletedat()->set_seconds(1);
+  return peering;
+}
+
 /// What a client says first.
 struct Opening {
   Signal over;
@@ -95,7 +102,9 @@ stream_resources(Server& server, Sessions& sessions, Upkeep& upkeep, GrpcCall& c
     co_return status_of(wrong);
   const auto& open = first->open();
   const auto& id = open.peerid();
-  const auto peering = server.records().peering(id);
+  auto peering = server.records().peering(id);
+  // It may have left its stream, for a swap, before it had read of the deletion.
+  if (!peering && upkeep.has_deleted(id)) peering = deleted_peering();
   const auto secrets = server.records().secrets(id);
   const auto opening = peerstream::judge(
       open,
@@ -120,15 +129,16 @@ stream_resources(Server& server, Sessions& sessions, Upkeep& upkeep, GrpcCall& c
   if (opening.promote_pending) {
     if (const auto outcome = co_await promote(server, *peering, open); !outcome) {
       sessions.leave(peering->id(), *session, outcome.error);
+      if (raft_not_now(outcome.status)) co_return server.refuse(outcome.error);
       co_return GrpcStatus{SY_GRPC_INTERNAL, outcome.error, {}};
     }
   }
   const auto end = co_await session->talk(call);
-  co_await upkeep.ended(peering->id(), *session, end);
+  const bool written = co_await upkeep.ended(peering->id(), *session, end);
   upkeep.look_soon();
   // A client that hears of a cancelled call has not cancelled it: grpc drains.
   const bool drained = call.cancelled() && end.status.code() == peerstream::kUnknown;
-  co_return status_of(drained ? peerstream::leaving() : end.status);
+  co_return status_of(drained || !written ? peerstream::leaving() : end.status);
 }
 
 } // namespace

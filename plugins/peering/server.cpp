@@ -73,6 +73,18 @@ Task<> Server::pause(std::chrono::nanoseconds time) {
   co_await over;
 }
 
+Task<Outcome> Server::barrier() {
+  Outcome outcome;
+  Signal passed;
+  const auto status = raft_.barrier(kApplyTimeout, [&](const RaftOutcome& told) {
+    outcome = {told.status, told.error};
+    worker_.post([&passed] { passed.give(); });
+  });
+  if (status != SY_OK) co_return Outcome{status, why_not(status)};
+  co_await passed;
+  co_return outcome;
+}
+
 Task<Outcome> Server::propose(CommandType command, const google::protobuf::MessageLite& body) {
   std::vector<std::byte> bytes(body.ByteSizeLong());
   body.SerializeToArray(bytes.data(), static_cast<int>(bytes.size()));

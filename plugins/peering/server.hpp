@@ -98,6 +98,10 @@ public:
   /// where it is dialled must never be older than the secret that is shown there.
   [[nodiscard]] Task<Turns::Turn> rewrite() { return rewrites_.take(); }
 
+  /// Ends when the catalog has applied what was proposed before: by the version before this one, or
+  /// on a stream that has not waited for it. Until then nothing can be compared with what is there.
+  [[nodiscard]] Task<Outcome> barrier();
+
   /// Has the catalog apply a command.
   [[nodiscard]] Task<Outcome>
   propose(CommandType command, const google::protobuf::MessageLite& body);

@@ -10,6 +10,7 @@ constexpr std::chrono::seconds kAgain{1};    // after a catalog that could not b
 constexpr int kAttempts = 4;                 // to write to it, each after twice the time
 constexpr std::chrono::seconds kLinger{10};  // for taking why it ends
 constexpr std::chrono::minutes kSilence{10}; // until one that goes on to talk has to be silent
+constexpr std::chrono::milliseconds kLastSend{200};
 
 } // namespace
 
@@ -37,7 +38,8 @@ void Session::resign(const std::string& leader) {
 void Session::leave() {
   const auto status = peerstream::leaving();
   exchange_.fail(status.code(), status.message());
-  give_up_after(kLinger / 2); // the host waits no longer than kLinger
+  // Who dials has no status to tell. The host waits no longer than kLinger.
+  give_up_after(hang_up_ && !terminates_ ? kLastSend : kLinger / 2);
   spoken_.give();
 }
 

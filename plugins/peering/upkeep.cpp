@@ -5,6 +5,7 @@
 #include <plugins/peering/upkeep.hpp>
 #include <proto/peerstream/retry.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -15,6 +16,32 @@ constexpr auto kNoTimeout = std::chrono::nanoseconds::max();
 constexpr std::chrono::seconds kAfterFailure{5}; // of a command
 constexpr std::chrono::seconds kStatusLimit{1};
 constexpr std::chrono::seconds kMoment{1};
+
+// Of a deletion that is said once more: for an attempt, and between two.
+constexpr std::chrono::seconds kSayLimit{3};
+constexpr std::chrono::milliseconds kSayPause{250};
+
+constexpr std::size_t kDeletedMax = 1024;
+
+constexpr std::string_view kStreamResources =
+    "/hashicorp.consul.internal.peerstream.PeerStreamService/StreamResources";
+
+peerstream::Message
+opening(const messages::Peering& peering, const std::string& secret, const Config& config) {
+  peerstream::Message message;
+  auto& open = *message.mutable_open();
+  open.set_peerid(peering.peerid());
+  open.set_streamsecretid(secret);
+  open.mutable_remote()->set_partition("default");
+  open.mutable_remote()->set_datacenter(config.datacenter);
+  return message;
+}
+
+/// Whether a peer that ends a stream so may have left unread what was sent, as in a swap.
+bool has_walked_out(sy_grpc_code code) {
+  return code == SY_GRPC_FAILED_PRECONDITION || code == SY_GRPC_UNAVAILABLE ||
+         code == SY_GRPC_UNKNOWN || code == SY_GRPC_DEADLINE_EXCEEDED;
+}
 
 } // namespace
 
@@ -59,7 +86,10 @@ void Upkeep::look_at(const messages::Peering& peering) {
   const bool active = peerstream::is_active(peering);
   const auto session = sessions_.find(id);
   const auto secret = secret_of(peering);
-  if (active) clean_.erase(id);
+  if (active) {
+    clean_.erase(id);
+    std::erase(deleted_, id); // a backup has brought it back
+  }
   if (session && !active && !session->finished()) {
     session->terminate();
     // One that cannot say it has been given up by then.
@@ -146,28 +176,21 @@ Task<std::int32_t>
 Upkeep::converse(messages::Peering peering, std::string secret, std::string address, bool& heard) {
   GrpcChannel channel{server_.grpc(), target_of(peering, address)};
   const auto shared = std::make_shared<GrpcStream>(
-      channel,
-      SY_GRPC_BIDIRECTIONAL,
-      "/hashicorp.consul.internal.peerstream.PeerStreamService/StreamResources",
-      GrpcCallOptions{kNoTimeout});
+      channel, SY_GRPC_BIDIRECTIONAL, kStreamResources, GrpcCallOptions{kNoTimeout});
   auto& stream = *shared;
-  peerstream::Message message;
-  auto& open = *message.mutable_open();
-  open.set_peerid(peering.peerid());
-  open.set_streamsecretid(secret);
-  open.mutable_remote()->set_partition("default");
-  open.mutable_remote()->set_datacenter(server_.config().datacenter);
   const auto session = std::make_shared<Session>(server_, peering);
   sessions_.enter(peering.id(), session);
   const std::function<void()> hang_up = [&channel] { channel.close(); };
-  const auto how = co_await session->talk(stream, std::move(message), hang_up);
+  const auto how =
+      co_await session->talk(stream, opening(peering, secret, server_.config()), hang_up);
   const auto code = how.status.code();
   heard = session->status().has_lastreceive();
-  co_await ended(peering.id(), *session, how);
+  static_cast<void>(
+      co_await ended(peering.id(), *session, how)); // or it is dialled, and told, again
   // A refusal can fail the first send before its status has been read, which a cancel would
-  // replace.
+  // replace. Only the status tells whether a deletion has been heard.
   const auto refused = !heard && code == peerstream::kUnknown;
-  if (!refused) stream.cancel();
+  if (!refused && !session->terminates()) stream.cancel();
   const auto limit = server_.worker().at(
       Workers::Clock::now() + kStatusLimit, [weak = std::weak_ptr{shared}, hang_up] {
         if (!weak.expired()) hang_up();
@@ -176,6 +199,8 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   co_await server_.worker().turn();
   server_.worker().cancel(limit);
   const auto told = end.status.code;
+  if (session->terminates() && has_walked_out(told))
+    server_.background().start(say_deleted(peering, secret));
   if (code == peerstream::kOk || told == SY_GRPC_OK || told == SY_GRPC_CANCELLED) co_return code;
   const auto& why = end.status.message;
   sessions_.explain(peering.id(), why.starts_with(address) ? why : address + ": " + why);
@@ -189,24 +214,55 @@ Upkeep::converse(messages::Peering peering, std::string secret, std::string addr
   co_return static_cast<std::int32_t>(told);
 }
 
-Task<> Upkeep::ended(std::string id, const Session& session, peerstream::Exchange::End end) {
+/// On streams of its own, until the peer takes it or for Session::kPatience. The record of the
+/// peering goes meanwhile.
+Task<> Upkeep::say_deleted(messages::Peering peering, std::string secret) {
+  const auto until = Workers::Clock::now() + Session::kPatience;
+  const auto& addresses = addresses_in(peering);
+  const auto open = opening(peering, secret, server_.config());
+  peerstream::Message terminated;
+  terminated.mutable_terminated();
+  for (int next = 0; Workers::Clock::now() < until; ++next) {
+    co_await wait(std::make_shared<Signal>(), kSayPause);
+    if (server_.leaves() || !server_.leads()) co_return;
+    GrpcChannel channel{server_.grpc(), target_of(peering, addresses.Get(next % addresses.size()))};
+    GrpcStream stream{channel, SY_GRPC_BIDIRECTIONAL, kStreamResources, GrpcCallOptions{kSayLimit}};
+    static_cast<void>(co_await stream.send(open)); // the status tells
+    static_cast<void>(co_await stream.send(terminated));
+    static_cast<void>(stream.finish_sending());
+    while (co_await stream.receive<std::string>()) {
+    }
+    const auto end = co_await stream.ended();
+    co_await server_.worker().turn();
+    if (!has_walked_out(end.status.code)) co_return;
+  }
+  server_.host().log(
+      SY_LOG_WARN,
+      "a peer may not have heard of the deletion: delete it there, too peer=" + peering.name());
+}
+
+bool Upkeep::has_deleted(const std::string& id) const {
+  return std::ranges::find(deleted_, id) != deleted_.end();
+}
+
+Task<bool> Upkeep::ended(std::string id, const Session& session, peerstream::Exchange::End end) {
   using Why = peerstream::Exchange::End::Why;
   const auto failed = end.why == Why::Failed;
   sessions_.leave(id, session, failed ? std::optional{end.status.message()} : std::nullopt);
-  if (end.why != Why::Terminated || has_new_secret(id)) co_return;
+  if (end.why != Why::Terminated || has_new_secret(id)) co_return true;
   messages::PeeringTerminateByIDRequest request;
   request.set_id(id);
   auto known = written(id);
   for (;;) { // the other side does not say it again
     const auto outcome = co_await server_.propose(CommandType::PeeringTerminateById, request);
-    if (outcome) co_return;
+    if (outcome) co_return true;
     server_.host().log(SY_LOG_WARN, "a peering does not end why=" + outcome.error);
     static_cast<void>(co_await server_.becomes_ready(Workers::Clock::now() + Server::kLeadBack));
-    if (server_.leaves() || !server_.leads()) co_return;
+    if (server_.leaves() || !server_.leads()) co_return false;
     if (!known) known = written(id);
     co_await wait(std::make_shared<Signal>(), kAfterFailure);
     const auto now = written(id);
-    if (known && now && *known != *now) co_return; // it has been established again
+    if (known && now && *known != *now) co_return true; // it has been established again
   }
 }
 
@@ -256,6 +312,8 @@ Task<> Upkeep::clean_up(messages::Peering peering) {
 Task<Outcome> Upkeep::remove(const messages::Peering& peering) {
   const auto outcome = co_await remove_imported(server_, peering.name());
   if (!outcome || peering.state() != messages::DELETING) co_return outcome;
+  if (!has_deleted(peering.id())) deleted_.push_back(peering.id());
+  if (deleted_.size() > kDeletedMax) deleted_.pop_front();
   messages::PeeringDeleteRequest request;
   request.set_name(peering.name());
   request.set_partition(peering.partition());

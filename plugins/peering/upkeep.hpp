@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -35,8 +36,13 @@ public:
   /// Whether something is removed that came from there before: no stream may bring anything new.
   [[nodiscard]] bool cleans(const std::string& id) const { return cleaning_.contains(id); }
 
-  /// The stream of a peering, which was entered, has ended so.
-  [[nodiscard]] Task<> ended(std::string id, const Session& session, peerstream::Exchange::End end);
+  /// Whether this generation has lately removed the record of a peering that was deleted here.
+  [[nodiscard]] bool has_deleted(const std::string& id) const;
+
+  /// The stream of a peering, which was entered, has ended so. False: the other side has deleted
+  /// it, and that could not be written.
+  [[nodiscard]] Task<bool>
+  ended(std::string id, const Session& session, peerstream::Exchange::End end);
 
 private:
   struct Dialled {
@@ -55,6 +61,7 @@ private:
   Task<> stay_connected(std::string id);
   Task<std::int32_t>
   converse(messages::Peering peering, std::string secret, std::string address, bool& heard);
+  Task<> say_deleted(messages::Peering peering, std::string secret);
   Task<> clean_up(messages::Peering peering);
   Task<Outcome> remove(const messages::Peering& peering);
 
@@ -66,6 +73,7 @@ private:
   std::map<std::string, Dialled> dialled_;              ///< by the ids of their peerings
   std::set<std::string> cleaning_;                      ///< ids of ended ones whose remains go
   std::map<std::string, messages::PeeringState> clean_; ///< the same, and whose remains have gone
+  std::deque<std::string> deleted_;                     ///< ids, the latest last
   std::uint64_t restores_ = 0; ///< of the catalog, of whose state that is known
   std::set<std::shared_ptr<Signal>> waiting_;
   Workers::Alarm again_; ///< looks once more

@@ -2,6 +2,7 @@
 """A cluster of ours is a peer of programs that nobody here wrote: @grpc/grpc-js plays either end of the stream, message by message, and buf asks for secrets."""
 
 import base64
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -16,11 +17,12 @@ import time
 import unittest
 import uuid
 
-from peering_clusters import ACTIVE, HERE, STEP, STREAM, TERMINATED, Cluster, Peered, message, until  # first: it says where the others are
+from peering_clusters import ACTIVE, HERE, SOON, STEP, STREAM, TERMINATED, Cluster, Peered, message, until  # first: it says where the others are
 import backups
 import grpc
 from certificates import Authority
 from grpc_messages import descriptors
+from process import freeze
 from server import ROOT, SOAK, command
 
 sys.path.append(str(HERE / "grpc"))
@@ -168,6 +170,16 @@ class Accepted(Peered):
         deleted = self.open()  # while the first stream has not ended
         deleted.hears("terminated")
         self.assertEqual(deleted.hears("code"), ABORTED)
+
+    def test_who_has_not_read_of_a_deletion_is_told_when_it_comes_again(self):
+        stranger = self.open()
+        stranger.hears("request")
+        self.here.ask("PeeringDelete", Name="there")
+        stranger.leave()
+        until(lambda: not self.here.ask("PeeringList").Peerings, "it has gone")
+        again = self.open()
+        again.hears("terminated", SOON)
+        self.assertEqual(again.hears("code"), ABORTED)
 
     def test_a_deletion_that_a_backup_brings_back_ends_again(self):
         stranger = self.open()
@@ -328,6 +340,34 @@ class Followers(Peered):
         stranger = Stranger(self, "dial", follower.external).say(open={"PeerID": NOBODY})
         self.assertEqual(self.leader_told(stranger), leader.at)
 
+    def test_what_the_version_before_has_proposed_does_not_outlast_an_import(self):
+        here = Cluster(self, 3, patience="5s")
+        leader, opening = self.opening(here)
+        web = lambda *nodes: {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=nodes)}
+        first = Stranger(self, "dial", leader.external).say(open=opening)
+        self.assertEqual(first.answer_to("00000001", **web()), 0)
+        followers = [each.server for each in here.members if each is not leader]
+        logged = lambda: leader.server.metrics()["switchyard_raft_proposals_total"]
+        before = logged()
+        with concurrent.futures.ThreadPoolExecutor() as beside:
+            try:
+                for follower in followers:
+                    freeze(follower.pid)
+                first.say(response={"Nonce": "00000002"} | web(instance("web")))
+                until(lambda: logged() > before, "the instance is proposed")
+                swap = beside.submit(command, "plugin", "swap", "peering", "--socket", leader.server.socket)
+                leader.server.wait_for_line("plugin.peering: serving .*generation=2")
+                second = Stranger(self, "dial", leader.external).say(open=opening)
+                second.requests(3)
+                second.say(response={"Nonce": "00000001"} | web())
+                self.assertRaises(queue.Empty, second.hears, "request", limit=0.3)  # it cannot know yet
+            finally:
+                for follower in followers:
+                    follower.child.send_signal(signal.SIGCONT)
+            swap.result()
+        self.assertIsNone(second.hears("request")["Error"])
+        self.assertEqual(here.imported("there"), {})
+
     def test_a_stream_ends_where_leadership_does(self):
         here = Cluster(self, 3)
         leader, opening = self.opening(here)
@@ -453,6 +493,16 @@ class Dials(Peered):
                 self.assertEqual(self.stranger.hears("open")["StreamSecretID"], "stream-establishment-secret")
         self.stranger.say(request={"PeerID": NOBODY, "ResourceURL": SERVICES})  # meant for another peering
         self.stranger.hears("dialled")
+
+    def test_a_deletion_is_said_again_to_who_has_left_the_stream(self):
+        self.stranger.say(stays=True)
+        self.establish()
+        self.here.ask("PeeringDelete", Name="there")
+        for end in {"code": FOLLOWS, "details": "it is swapped"}, {"code": UNKNOWN, "details": "there is an active stream"}:
+            self.stranger.hears("terminated", SOON)
+            self.stranger.say(end=end)
+            self.assertEqual(self.stranger.hears("open", SOON)["StreamSecretID"], "stream-establishment-secret")
+        self.stranger.hears("terminated", SOON)
 
     def test_a_new_token_tells_where_a_peer_is_that_is_not_heard(self):
         self.establish()

@@ -4,7 +4,7 @@
 //   peer.js SCHEMAS accept         prints {"address": "ip:port"}, answers a secret with "stream-" before it, and takes every stream
 //   peer.js SCHEMAS accept CERTIFICATE KEY   the same under TLS, as a server that selects no ALPN name
 // Told: a message to say, {"end": {}} ends the stream, {"end": {"code", "details"}} refuses it, {"large": bytes} says a
-// message of that size, {"pause": true} reads nothing more.
+// message of that size, {"pause": true} reads nothing more, {"stays": true} ends no stream because its client has.
 // Happens: a message, {"exchange": request}, {"dialled": true}, {"ended": true}, and to who dials {"code", "details", "status"} at the end:
 // the last is what comes with it as google.rpc.Status, in base64.
 'use strict';
@@ -23,6 +23,7 @@ const schema = loader.loadSync('consul/peerstream.proto', {
 const { PeerStreamService } = grpc.loadPackageDefinition(schema).hashicorp.consul.internal.peerstream;
 const UNLIMITED = { 'grpc.max_receive_message_length': -1, 'grpc.max_send_message_length': -1 };
 let stream;
+let stays = false;
 
 function tell(event) {
   process.stdout.write(`${JSON.stringify(event)}\n`);
@@ -47,7 +48,7 @@ function accept() {
       call.on('cancelled', () => tell({ ended: true }));
       call.on('end', () => {
         tell({ ended: true });
-        call.end();
+        if (!stays) call.end();
       });
     },
   });
@@ -73,6 +74,7 @@ function dial() {
 
 function obey(told) {
   if (told.large) stream.write({ response: { Nonce: 'x'.repeat(told.large) } });
+  else if (told.stays) stays = true;
   else if (told.pause) stream.pause();
   else if (!told.end) stream.write(told);
   else if (told.end.code) stream.emit('error', told.end);
