@@ -22,7 +22,7 @@ std::string first_line(const fs::path& file) {
 /// "socket:[1234]" as "socket": numbers differ between two looks at the same thing, and so do the
 /// names of the host's copies of a plugin.
 std::string kind(std::string descriptor) {
-  if (descriptor.find("/switchyard-check-") != descriptor.npos) return "file of the trial";
+  if (descriptor.find("/switchyard-check-") != descriptor.npos) return std::string{kFileOfTheTrial};
   if (const auto at = descriptor.find(":["); at != descriptor.npos) descriptor.resize(at);
   return descriptor;
 }

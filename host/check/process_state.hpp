@@ -5,9 +5,13 @@
 #include <cstdint>
 #include <filesystem>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace switchyard::host {
+
+/// What a descriptor is called that leads into the directory of the check.
+inline constexpr std::string_view kFileOfTheTrial = "file of the trial";
 
 /// What a process holds, as the kernel says (proc(5)).
 struct ProcessState {

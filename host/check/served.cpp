@@ -253,9 +253,14 @@ std::uint64_t Served::connections_left(std::chrono::milliseconds limit) const {
     std::uint64_t left = 0;
     const auto asked = plugin();
     if (!asked.contains("generations")) return 0; // it has gone, which is seen elsewhere
-    for (const auto& generation : asked.at("generations").as_array())
-      if (const auto* open = generation.as_object().if_contains("connections"))
-        left += open->to_number<std::uint64_t>();
+    for (const auto& generation : asked.at("generations").as_array()) {
+      const auto count = [&](std::string_view key) {
+        const auto* number = generation.as_object().if_contains(key);
+        return number == nullptr ? 0 : number->to_number<std::uint64_t>();
+      };
+      // What it dials it may keep; if that is ever more, its descriptors tell.
+      left += count("connections") - std::min(count("connections"), count("own_connections"));
+    }
     if (left == 0 || Clock::now() > deadline) return left;
     pause();
   }
@@ -330,7 +335,7 @@ std::string Served::failed_drain() const {
 }
 
 std::vector<std::string> Served::failed_stops() const {
-  return behind(log(), "plugin." + std::string{kUnderTrial} + ": stop(): ");
+  return behind(log(), "plugin." + std::string{kUnderTrial} + ": stop() has said no: ");
 }
 
 std::vector<std::string> Served::left_to_process() const {

@@ -19,6 +19,7 @@ constexpr std::uint32_t kWarm = 10;             ///< swaps until pools and arena
 constexpr std::uint64_t kGrowthMax = 64 * 1024; ///< bytes a swap
 constexpr std::uint32_t kGrowthFrom = 20;       ///< swaps below which pages say nothing
 constexpr std::size_t kRetainedTold = 3;        ///< generations; then there is no need for more
+constexpr std::size_t kRetainedInRust = 15;     ///< which is no finding: as many as a server takes
 constexpr auto kLeaveLimit = 40s;
 constexpr auto kAnswerLimit = 10s;
 constexpr int kAfterProvidersMs = 300; ///< for its threads and timers to call them
@@ -174,16 +175,21 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   while (done < trial.swaps) {
     if (!swap_once(*served, plugin, done + 1, result)) break;
     if (++done == kWarm) before = served->state();
-    if (served->retained().size() >= kRetainedTold) break;
+    if (served->retained().size() >= (plugin.rust ? kRetainedInRust : kRetainedTold)) break;
   }
   result.did = std::to_string(done) + " swaps";
   if (result.verdict == Verdict::Found) return;
 
-  const auto after = served->settled(before);
+  auto after = served->settled(before);
   if (served->retained().empty()) {
     judge_swaps(before, after, done - std::min(done, kWarm), result);
   } else {
-    result.notes.emplace_back("growth was not judged: code that stays in memory would explain it");
+    for (auto* state : {&before, &after}) // the host keeps the copy of each open
+      std::erase(state->descriptors, kFileOfTheTrial);
+    if (plugin.rust && done > kWarm) judge_growth(before, after, done - kWarm, "swap", result);
+    result.notes.emplace_back(
+        std::string{plugin.rust ? "growth of memory" : "growth"} +
+        " was not judged: code that stays in memory would explain it");
   }
   served->signal(SIGTERM);
   judge_end(*served, plugin, "after " + std::to_string(done) + " swaps", result);

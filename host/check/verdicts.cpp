@@ -85,8 +85,9 @@ void judge_retained(const Served& served, const Examined& plugin, CaseResult& re
   sentence += ": " + said_by_host(reason);
   if (excused(reason))
     result.notes.push_back(
-        sentence + ": Rust's standard library has made a thread-local on a thread of the host; a "
-                   "server serves on, and asks for a restart after 16 swaps");
+        sentence + ": Rust's standard library has made a thread-local on a thread of the host, for "
+                   "itself or for a thread_local! of the plugin's; a server serves on, and asks "
+                   "for a restart after 16 swaps");
   else
     result.find(sentence + ": " + remedy(reason));
 }

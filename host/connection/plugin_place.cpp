@@ -5,6 +5,7 @@
 namespace switchyard::host {
 
 void detail::GiveBackPlace::operator()(InstanceServices* services) const noexcept {
+  if (own) services->own_connections.fetch_sub(1, std::memory_order_relaxed);
   services->connection_closed();
 }
 
@@ -22,7 +23,9 @@ PluginPlace take_place(InstanceServices& services) noexcept {
 }
 
 PluginPlace take_own_place(InstanceServices& services) noexcept {
-  return PluginPlace{services.own_opened() ? &services : nullptr};
+  if (!services.own_opened()) return {};
+  services.own_connections.fetch_add(1, std::memory_order_relaxed);
+  return PluginPlace{&services, {.own = true}};
 }
 
 } // namespace switchyard::host

@@ -9,6 +9,8 @@ struct InstanceServices;
 
 namespace detail {
 struct GiveBackPlace {
+  bool own = false; ///< it is no client's
+
   void operator()(InstanceServices* services) const noexcept;
 };
 } // namespace detail

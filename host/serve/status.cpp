@@ -65,6 +65,8 @@ json::object describe_generation(const Instance& generation) {
   if (has_clients(generation.state())) {
     const auto& services = generation.services();
     object["connections"] = services.connections.load(std::memory_order_relaxed);
+    if (const auto own = services.own_connections.load(std::memory_order_relaxed); own != 0)
+      object["own_connections"] = own;
     object["errors"] = services.errors.load(std::memory_order_relaxed);
     if (const auto calls = services.calls(); calls.taken != 0) {
       object["calls"] = calls.taken;

@@ -128,10 +128,11 @@ struct InstanceServices {
   std::atomic<bool> handing_over{false}; ///< from before its quiesce(): what it refuses is held
   std::atomic<bool> quiesced{false};     ///< and from its end on, without asking
 
-  std::atomic<std::uint64_t> connections{
-      0};                               ///< given or being given, accepted or dialled or adopted
-  std::atomic<std::uint64_t> taken{0};  ///< connections of clients since it began
-  std::atomic<std::uint64_t> errors{0}; ///< of these, not taken or closed as "internal"
+  /// Given or being given: accepted, dialled or adopted.
+  std::atomic<std::uint64_t> connections{0};
+  std::atomic<std::uint64_t> own_connections{0}; ///< of these, that no client has made
+  std::atomic<std::uint64_t> taken{0};           ///< connections of clients since it began
+  std::atomic<std::uint64_t> errors{0};          ///< of these, not taken or closed as "internal"
   std::atomic<std::uint64_t> timers{0};
   std::atomic<std::uint64_t> posts{0}; ///< posted and not yet run
   std::atomic<std::uint64_t> dials{0}; ///< begun and not yet done

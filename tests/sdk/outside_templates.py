@@ -152,6 +152,13 @@ class Templates(unittest.TestCase):
         report = run(scratch.name, "switchyard-plugin", "check", "--quick", str(plugin))
         self.assertIn("Rust's standard library has made a thread-local", " ".join(report.split()))
 
+    def test_it_excuses_no_descriptors(self):
+        leak = 'static ONCE: std::sync::Once = std::sync::Once::new(); ONCE.call_once(|| std::mem::forget(std::fs::File::open("/dev/null")));'
+        plugin = self.rust_that_greets_after("drop(std::thread::current());" + leak)
+        plugin.chmod(0o644)
+        with self.assertRaisesRegex(AssertionError, r"(?s)descriptors\s+more\s+are\s+open.*/dev/null"):
+            run(scratch.name, "switchyard-plugin", "check", "--quick", str(plugin))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -123,7 +123,7 @@ function(switchyard_faulty manifest)
     target_compile_definitions(faulty_${version} PRIVATE ${macro} _GNU_SOURCE)
   endforeach()
 endfunction()
-switchyard_faulty(faulty/manifest.json good reuses_memory leaves_a_descriptor leaves_a_descriptor_each leaves_memory leaves_memory_each
+switchyard_faulty(faulty/manifest.json good reuses_memory keeps_a_line logs_its_stop leaves_a_descriptor leaves_a_descriptor_each leaves_memory leaves_memory_each
   leaves_a_thread leaves_a_timer keeps_ticking never_drains fails_to_drain keeps_connections blocks_in_serve crashes_on_a_byte hangs_in_stop nodelete
   adopts_and_fails exits_in_stop fails_to_stop blocks_in_send imports_alarm)
 file(READ faulty/manifest.json manifest)

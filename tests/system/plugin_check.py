@@ -108,6 +108,12 @@ class GoodPlugins(unittest.TestCase):
     def test_one_that_closes_at_once(self):
         self.passes(FAULTY / "faulty_good.so")
 
+    def test_one_that_keeps_a_connection_of_its_own(self):
+        self.passes(FAULTY / "faulty_keeps_a_line.so")
+
+    def test_one_that_logs_its_stop(self):
+        self.passes(FAULTY / "faulty_logs_its_stop.so")
+
     def test_one_that_touches_ever_other_pages_of_what_it_frees(self):
         self.passes(FAULTY / "faulty_reuses_memory.so")
 

@@ -53,6 +53,33 @@ static void adopt_one(void* context) {
 }
 #endif
 
+#if defined(KEEPS_A_LINE) /* no fault: as to a backend */
+static sem_t has_run;
+static sy_connection* line;
+
+static void open_line(void* context) {
+  const sy_instance* const instance = context;
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0) {
+    (void)instance->loops->adopt(instance->host, ends[0], &line);
+    close(ends[1]);
+  }
+  sem_post(&has_run);
+}
+
+static void close_line(void* context) {
+  (void)context;
+  if (line != NULL) line->api->close(line, SY_CLOSE_DRAINED);
+  line = NULL;
+  sem_post(&has_run);
+}
+
+static void on_first_loop(sy_instance* instance, sy_callback run) {
+  sem_init(&has_run, 0, 0);
+  if (instance->loops->post(instance->host, 0, run, instance) == SY_OK) sem_wait(&has_run);
+}
+#endif
+
 static sy_status init(const sy_host* host, sy_string config, sy_instance** made, sy_error* error) {
   (void)config, (void)error, (void)run_on;
   *made = calloc(1, sizeof **made);
@@ -125,6 +152,8 @@ static sy_status activate(sy_instance* instance, sy_error* error) {
           instance->host, "switchyard.netrpc.client/1", &instance->handle, error) != SY_OK)
     return SY_INTERNAL;
   instance->table = table_now(instance);
+#elif defined(KEEPS_A_LINE)
+  on_first_loop(instance, open_line);
 #endif
   return SY_OK;
 }
@@ -212,6 +241,9 @@ static sy_status health(sy_instance* instance, sy_error* error) {
 static sy_status
 drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* context) {
   (void)instance, (void)deadline;
+#if defined(KEEPS_A_LINE)
+  on_first_loop(instance, close_line);
+#endif
 #if defined(NEVER_DRAINS)
   (void)done, (void)context;
 #elif defined(FAILS_TO_DRAIN)
@@ -224,6 +256,9 @@ drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* contex
 
 static void abort_all(sy_instance* instance) {
   assert(instance != NULL);
+#if defined(KEEPS_A_LINE)
+  on_first_loop(instance, close_line);
+#endif
 }
 
 static sy_status stop(sy_instance* instance, sy_error* error) {
@@ -234,6 +269,8 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
 #elif defined(FAILS_TO_STOP)
   strcpy(error->text, "the table is busy");
   if (instance != NULL) return error->code = SY_INTERNAL;
+#elif defined(LOGS_ITS_STOP) /* no fault */
+  instance->host->log(instance->host, SY_LOG_INFO, (sy_string){"stop(): begun", 13});
 #elif defined(EXITS_IN_STOP)
   _Exit(0);
 #elif defined(KEEPS_A_TABLE)
