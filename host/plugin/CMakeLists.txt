@@ -11,7 +11,7 @@ target_link_libraries(host_plugin_file
 # A plugin's way from its file to the proof that its code has left the process.
 add_library(host_plugin STATIC
   child_process.cpp control_api.cpp control_call.cpp control_thread.cpp descriptor.cpp dispatch.cpp generations.cpp handed_over.cpp instance.cpp instance_interfaces.cpp library.cpp order.cpp plugin_code.cpp plugin_set.cpp rehearsal.cpp
-  probe.cpp probe_child.cpp source.cpp staging.cpp trust.cpp)
+  probe.cpp probe_child.cpp source.cpp staging.cpp thread_keys.cpp trust.cpp)
 add_library(switchyard::host_plugin ALIAS host_plugin)
 target_compile_definitions(host_plugin PRIVATE BOOST_DLL_USE_STD_FS)
 target_link_libraries(host_plugin

@@ -1,4 +1,5 @@
 #include <host/plugin/library.hpp>
+#include <host/plugin/thread_keys.hpp>
 
 #include <boost/assert.hpp>
 #include <boost/core/demangle.hpp>
@@ -119,8 +120,10 @@ Library::Code Library::code_of(const std::string& staged) {
 bool Library::unload() {
   const LoaderView before{staged_};
   BOOST_ASSERT(before.mapped);
+  const auto code = code_of(staged_).bytes;
   library_.unload();
   const LoaderView after{staged_};
+  if (!after.mapped) delete_thread_keys(code);
   return !after.mapped && after.unloads > before.unloads;
 }
 

@@ -317,6 +317,19 @@ class Unloading(Swap):
                 ],
             )
 
+    def test_takes_the_keys_of_threads_along(self):
+        """Or there is none left for the second generation, and the end of a loop jumps into the first."""
+        plugins = {"swapped": {"library": version("swapped_thread_key")}}
+        with Server(swap={"window": "0s"}, plugins=plugins) as server:
+            for _ in range(2):
+                for _ in range(600):
+                    with wire.dial(server.address) as connection:
+                        wire.send(connection, bytes([SWAPPED]))
+                        self.assertEqual(wire.read_to_end(connection), b"thread_key\n")
+                self.swap(server, "swapped", plugins["swapped"]["library"])
+                self.alone(server, "swapped")
+            server.stop()
+
     def test_says_what_one_that_drains_still_has(self):
         netrpc = {"library": "netrpc.so", "config": {"request_timeout": "10m"}}
         with Server(swap={"window": "0s"}, limits={"drain_timeout": "10m"}, plugins={"netrpc": netrpc}) as server, wire.dial(server.address) as connection:

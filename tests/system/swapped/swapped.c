@@ -8,6 +8,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -138,6 +139,12 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
   return SY_OK;
 }
 
+#if defined(THREAD_KEY)
+static void destroy_specific(void* value) {
+  (void)value;
+}
+#endif
+
 #if defined(THREAD_LOCAL)
 /* What a compiler makes of something thread_local with a destructor; Itanium C++ ABI, 3.3.5.4. */
 extern int __cxa_thread_atexit_impl(void (*destroy)(void*), void* object, void* of); /* NOLINT */
@@ -211,6 +218,10 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #if defined(CRASH_IN_SERVE)
   (void)puts("last words");
   __builtin_trap();
+#elif defined(BACKTRACE)
+  for (int frame = 0; frame < 40; ++frame)
+    (void)fprintf(stderr, "frame %d\n", frame);
+  __builtin_trap();
 #elif defined(THROW_IN_SERVE)
   throw_exception();
 #elif defined(EXIT_IN_SERVE)
@@ -230,6 +241,10 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   (void)instance, (void)protocol, (void)connection;
 #if defined(THREAD_LOCAL)
   __cxa_thread_atexit_impl(destroy_thread_local, NULL, &__dso_handle);
+#elif defined(THREAD_KEY) /* as std::thread::current() of a newer Rust */
+  pthread_key_t key;
+  if (pthread_key_create(&key, destroy_specific) != 0 || pthread_setspecific(key, &only) != 0)
+    return SY_INTERNAL;
 #endif
 #if defined(REFUSE_CONNECTIONS)
   return SY_LIMIT;
