@@ -1,11 +1,13 @@
 """Each template, by the commands of sdk/GUIDE.md: begun with `switchyard-plugin new` of an installed SDK, built outside of the tree, tested by
 itself, served by the real server, and replaced while a connection is open."""
 
+import concurrent.futures
 import contextlib
 import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -85,6 +87,7 @@ class Templates(unittest.TestCase):
         for isolation in ("none", "process"):
             self.served(plugin, isolation)
         self.killed(plugin)
+        self.drained_under_one_that_talks_on(plugin)
         report = run(folder, "switchyard-plugin", "check", *([] if server.SOAK else ["--quick"]), str(plugin))
         self.assertRegex(report, rf"swaps +passed .* {1000 if server.SOAK else 20} swaps")
         self.assertNotIn("in memory", " ".join(report.split()))
@@ -121,6 +124,18 @@ class Templates(unittest.TestCase):
                 self.assertEqual(wire.read_to_end(silent), b"")
                 idle.close()
             old.close()
+
+    def drained_under_one_that_talks_on(self, plugin):
+        line = b"x" * 99 + b"\n"
+        with serving(plugin) as running, wire.dial(running.address) as eager, concurrent.futures.ThreadPoolExecutor() as beside:
+            self.assertEqual(ask(eager, b"ann"), b"hello, ann\n")
+            sent = beside.submit(eager.sendall, line * 300_000)  # more than sockets hold
+            eager.recv(1, socket.MSG_PEEK)
+            running.signal(signal.SIGTERM)
+            running.wait_for_line("stopping signal=")
+            with eager.makefile("rb") as answers:
+                self.assertEqual(set(answers), {b"hello, " + line})
+            sent.result()
 
     def test_c(self):
         self.through_its_life("c")

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #define PATIENCE UINT64_C(60000000000) /* ns a guest may say nothing, or read nothing */
-#define LAST_CALL UINT64_C(1000000000) /* ns a newcomer has for its first word in a drain */
+#define LAST_CALL UINT64_C(1000000000) /* ns of a drain for a first word, or a last one */
 #define WAIT_LIMIT 5                   /* seconds */
 
 struct guest {
@@ -18,6 +18,7 @@ struct guest {
   sy_timer* timer; /* ends the patience */
   int answering;   /* a write is in flight */
   int greeted;     /* once at least */
+  int parting;     /* it has been told the end; what it still says is dropped */
   size_t size;     /* of what it has said and not been answered */
   char said[GREETING_LINE_MAX];
   char answer[GREETING_MAX];
@@ -54,7 +55,8 @@ static void leave(guest* guest, sy_close_reason reason) {
 static void patience_ends(void* context) {
   guest* const self = context;
   self->timer = NULL; /* a timer that has fired is gone */
-  leave(self, self->room->closing && !self->greeted ? SY_CLOSE_DRAINED : SY_CLOSE_TIMED_OUT);
+  const int drained = self->parting || (self->room->closing && !self->greeted);
+  leave(self, drained ? SY_CLOSE_DRAINED : SY_CLOSE_TIMED_OUT);
 }
 
 /* Begins the patience anew. 0: it could not, and the guest has left. */
@@ -71,22 +73,28 @@ static int be_patient(guest* guest, uint64_t patience) {
   return 0;
 }
 
+/* Not a close: with something unread that is a reset, and answers on their way would be lost. */
+static void part(guest* guest) {
+  if (!guest->parting) (void)guest->connection->api->shutdown_write(guest->connection);
+  guest->parting = 1;
+}
+
 static void heard(void* context, sy_status status, size_t transferred) {
   guest* const self = context;
   if (status != SY_OK || transferred == 0) { /* broken, or the peer has said all it wants */
-    leave(self, status == SY_OK ? SY_CLOSE_FINISHED : SY_CLOSE_PEER_GONE);
+    const sy_close_reason orderly = self->parting ? SY_CLOSE_DRAINED : SY_CLOSE_FINISHED;
+    leave(self, status == SY_OK ? orderly : SY_CLOSE_PEER_GONE);
     return;
   }
-  self->size += transferred;
+  if (!self->parting) self->size += transferred;
   listen_to(self);
 }
 
 static void hear_more(guest* guest) {
+  if (guest->room->closing && guest->size == 0) part(guest);
   if (guest->size == sizeof guest->said) { /* a line without an end */
     leave(guest, SY_CLOSE_PROTOCOL_ERROR);
-  } else if (guest->room->closing && guest->size == 0) {
-    leave(guest, SY_CLOSE_DRAINED);
-  } else if (be_patient(guest, PATIENCE)) {
+  } else if (be_patient(guest, guest->parting ? LAST_CALL : PATIENCE)) {
     sy_connection* const from = guest->connection;
     char* const into = guest->said + guest->size;
     const size_t space = sizeof guest->said - guest->size;
@@ -153,11 +161,8 @@ static void let_finish(void* context) {
   for (guest *at = room->first, *next; at != NULL; at = next) {
     next = at->next;
     if (at->answering || at->size != 0) continue;
-    if (at->greeted) {
-      leave(at, SY_CLOSE_DRAINED);
-    } else { /* its first line is on its way */
-      be_patient(at, LAST_CALL);
-    }
+    if (at->greeted) part(at); /* else its first line is on its way */
+    be_patient(at, LAST_CALL);
   }
   count_down(instance, &instance->visits);
 }

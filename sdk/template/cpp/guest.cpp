@@ -13,7 +13,7 @@ using namespace switchyard;
 namespace {
 
 constexpr auto kPatience = 60s; ///< a guest may say nothing, or read nothing
-constexpr auto kLastCall = 1s;  ///< a newcomer has for its first word in a drain
+constexpr auto kLastCall = 1s;  ///< of a drain for a first word, or a last one
 constexpr auto kWaitLimit = 5s;
 
 } // namespace
@@ -37,32 +37,38 @@ void Guest::end(sy_close_reason why) noexcept {
   connection_.cancel(); // talk() goes on with SY_CANCELLED, later
 }
 
+// Not a close: with something unread that is a reset, and answers on their way would be lost.
+void Guest::part() noexcept {
+  if (!std::exchange(parting_, true)) static_cast<void>(connection_.shutdown_write());
+  reason_ = SY_CLOSE_DRAINED;
+}
+
 void Guest::lose_patience() noexcept {
-  end(room_.closing && !greeted_ ? SY_CLOSE_DRAINED : SY_CLOSE_TIMED_OUT);
+  end(parting_ || (room_.closing && !greeted_) ? SY_CLOSE_DRAINED : SY_CLOSE_TIMED_OUT);
 }
 
 void Guest::let_finish() noexcept {
   if (answering_ || !said_.empty()) return;
-  if (greeted_ || patience_.start(loops_.now() + kLastCall)) end(SY_CLOSE_DRAINED);
+  if (greeted_) part();
+  if (patience_.start(loops_.now() + kLastCall)) end(SY_CLOSE_DRAINED);
 }
 
 Task<> Guest::talk() {
   std::array<std::byte, kLineMax> buffer{};
   while (!ending_) {
+    if (room_.closing && said_.empty()) part();
     if (!first_line(said_).empty()) {
       co_await answer();
     } else if (said_.size() >= kLineMax) { // a line without an end
       end(SY_CLOSE_PROTOCOL_ERROR);
-    } else if (room_.closing && said_.empty()) {
-      end(SY_CLOSE_DRAINED);
-    } else if (patience_.start(loops_.now() + kPatience)) { // the host has no timer for it
-      end(SY_CLOSE_DRAINED);
+    } else if (patience_.start(loops_.now() + (parting_ ? kLastCall : kPatience))) {
+      end(SY_CLOSE_DRAINED); // the host has no timer for it
     } else {
       const auto room = std::span{buffer}.first(kLineMax - said_.size());
       const auto read = co_await connection_.read_some(room);
       if (read.error && !ending_) reason_ = SY_CLOSE_PEER_GONE;
       if (read.error || read.bytes == 0) break;
-      said_.append(reinterpret_cast<const char*>(buffer.data()), read.bytes);
+      if (!parting_) said_.append(reinterpret_cast<const char*>(buffer.data()), read.bytes);
     }
   }
   patience_.stop();

@@ -67,11 +67,12 @@ public:
   /// Ends what it waits for, and so the conversation.
   void end(sy_close_reason why) noexcept;
 
-  /// Ends it if it waits for the first byte of a line; a newcomer's is on its way, and has a
+  /// Parts from it if it waits for the first byte of a line; a newcomer's is on its way, and has a
   /// moment.
   void let_finish() noexcept;
 
 private:
+  void part() noexcept;
   void lose_patience() noexcept;
   switchyard::Task<> talk();
   switchyard::Task<> answer();
@@ -86,6 +87,7 @@ private:
   bool ending_ = false;
   bool answering_ = false;
   bool greeted_ = false; ///< once at least
+  bool parting_ = false; ///< it has been told the end; what it still says is dropped
   std::string said_;
   std::list<Guest>::iterator at_;
   switchyard::Task<> talk_; // last: its frame uses the others

@@ -14,7 +14,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 const PATIENCE: u64 = 60_000_000_000; // ns a guest may say nothing, or read nothing
-const LAST_CALL: u64 = 1_000_000_000; // ns a newcomer has for its first word in a drain
+const LAST_CALL: u64 = 1_000_000_000; // ns of a drain for a first word, or a last one
 const WAIT_LIMIT: Duration = Duration::from_secs(5);
 
 /// Why a guest has to leave.
@@ -27,6 +27,7 @@ struct Guest {
     timer: *mut Timer, // ends the patience
     answering: bool,   // a write is in flight
     greeted: bool,     // once at least
+    parting: bool,     // it has been told the end; what it still says is dropped
     said: [u8; LINE_MAX],
     size: usize, // of what it has said and not been answered
     answer: Vec<u8>,
@@ -101,6 +102,7 @@ impl Guests {
             timer: null_mut(),
             answering: false,
             greeted: false,
+            parting: false,
             said: [0; LINE_MAX],
             size: 0,
             answer: Vec::new(),
@@ -198,9 +200,9 @@ impl Guest {
             return Err(abi::CLOSE_PROTOCOL_ERROR); // a line without an end
         }
         if self.closing() && self.size == 0 {
-            return Err(abi::CLOSE_DRAINED);
+            self.part();
         }
-        self.be_patient(PATIENCE)?;
+        self.be_patient(if self.parting { LAST_CALL } else { PATIENCE })?;
         let context = self as *mut Guest as *mut c_void;
         let space = &mut self.said[self.size..];
         let (into, size) = (space.as_mut_ptr().cast(), space.len());
@@ -208,6 +210,13 @@ impl Guest {
         match unsafe { (api.read_some)(self.connection, into, size, heard, context) } {
             abi::OK => Ok(()),
             _ => Err(abi::CLOSE_PEER_GONE),
+        }
+    }
+
+    /// Not a close: with something unread that is a reset, and answers on their way would be lost.
+    fn part(&mut self) {
+        if !std::mem::replace(&mut self.parting, true) {
+            unsafe { ((*(*self.connection).api).shutdown_write)(self.connection) };
         }
     }
 
@@ -259,7 +268,9 @@ unsafe fn leave(guest: *mut Guest, reason: CloseReason) {
 
 unsafe extern "C" fn heard(context: *mut c_void, status: Status, transferred: usize) {
     step(context.cast(), |guest| match (status, transferred) {
+        (abi::OK, 0) if guest.parting => Err(abi::CLOSE_DRAINED),
         (abi::OK, 0) => Err(abi::CLOSE_FINISHED), // the peer has said all it wants
+        (abi::OK, _) if guest.parting => guest.hear_more(),
         (abi::OK, size) => {
             guest.size += size;
             guest.listen()
@@ -282,14 +293,18 @@ unsafe extern "C" fn answered(context: *mut c_void, status: Status, _transferred
 unsafe extern "C" fn patience_ends(context: *mut c_void) {
     step(context.cast(), |guest| {
         guest.timer = null_mut(); // a timer that has fired is gone
-        Err(if guest.closing() && !guest.greeted { abi::CLOSE_DRAINED } else { abi::CLOSE_TIMED_OUT })
+        let drained = guest.parting || (guest.closing() && !guest.greeted);
+        Err(if drained { abi::CLOSE_DRAINED } else { abi::CLOSE_TIMED_OUT })
     });
 }
 
 unsafe extern "C" fn let_finish(context: *mut c_void) {
     send_away(context.cast(), |guest| match (guest.answering || guest.size != 0, guest.greeted) {
         (true, _) => Ok(()),
-        (false, true) => Err(abi::CLOSE_DRAINED),
+        (false, true) => {
+            guest.part();
+            guest.be_patient(LAST_CALL)
+        }
         (false, false) => guest.be_patient(LAST_CALL), // its first line is on its way
     });
 }
