@@ -3,6 +3,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -39,6 +41,8 @@ std::string_view phrase_of(std::string_view line) {
   return line.substr(0, kPhraseSizeMax);
 }
 
+enum class Author : std::uint8_t { Host, Plugin };
+
 /// What all plugins write through.
 class Sampled {
 public:
@@ -46,14 +50,14 @@ public:
       : log_{log}, now_{std::move(now)} {}
 
   ~Sampled() {
-    for (auto& [plugin, sampler] : samplers_)
-      tell(plugin, sampler.suppressed(Sampler::Clock::time_point::max()));
+    for (auto& [plugin, samplers] : samplers_)
+      tell(plugin, samplers.suppressed(Sampler::Clock::time_point::max()));
   }
 
   Sampled(const Sampled&) = delete;
   Sampled& operator=(const Sampled&) = delete;
 
-  void write(std::string_view plugin, sy_log_level level, std::string_view line) {
+  void write(Author author, std::string_view plugin, sy_log_level level, std::string_view line) {
     const auto severity = level_of(level);
     const auto name = spdlog::level::to_string_view(severity);
     const auto phrase = phrase_of(line);
@@ -62,10 +66,10 @@ public:
 
     std::unique_lock lock{mutex_};
     if (level == SY_LOG_ERROR) errors_.insert_or_assign(std::string{plugin}, clean(line));
-    auto& sampler = sampler_of(plugin);
+    auto& samplers = samplers_of(plugin);
     const auto now = now_();
-    const auto suppressed = sampler.suppressed(now);
-    const auto admitted = sampler.admit(kind, now);
+    const auto suppressed = samplers.suppressed(now);
+    const auto admitted = (author == Author::Host ? samplers.host : samplers.own).admit(kind, now);
     lock.unlock();
     tell(plugin, suppressed);
     if (admitted) logger(plugin)->log(severity, "{}", line);
@@ -78,11 +82,22 @@ public:
   }
 
 private:
-  /// One a plugin: none is silenced by another.
-  Sampler& sampler_of(std::string_view plugin) {
+  /// Of one plugin: none is silenced by another, and the host by none.
+  struct Samplers {
+    Sampler host{kLinesPerSecond, kPhrasesMax};
+    Sampler own{kLinesPerSecond, kPhrasesMax};
+
+    std::vector<Sampler::Suppressed> suppressed(Sampler::Clock::time_point now) {
+      auto all = own.suppressed(now);
+      std::ranges::move(host.suppressed(now), std::back_inserter(all));
+      return all;
+    }
+  };
+
+  Samplers& samplers_of(std::string_view plugin) {
     const auto known = samplers_.find(plugin);
     if (known != samplers_.end()) return known->second;
-    return samplers_.try_emplace(std::string{plugin}, kLinesPerSecond, kPhrasesMax).first->second;
+    return samplers_.try_emplace(std::string{plugin}).first->second;
   }
 
   std::shared_ptr<spdlog::logger> logger(std::string_view plugin) {
@@ -97,7 +112,7 @@ private:
   Log& log_;
   const std::function<Sampler::Clock::time_point()> now_;
   mutable std::mutex mutex_;
-  std::map<std::string, Sampler, std::less<>> samplers_;
+  std::map<std::string, Samplers, std::less<>> samplers_;
   std::map<std::string, std::string, std::less<>> errors_;
 };
 
@@ -105,14 +120,18 @@ private:
 
 PluginLog make_plugin_log(Log& log, std::function<Sampler::Clock::time_point()> now) {
   const auto sampled = std::make_shared<Sampled>(log, std::move(now));
+  const auto write = [&sampled](Author author) {
+    return [sampled, author](std::string_view plugin, sy_log_level level, std::string_view line) {
+      sampled->write(author, plugin, level, line);
+    };
+  };
   return {
-      [sampled](std::string_view plugin, sy_log_level level, std::string_view line) {
-        sampled->write(plugin, level, line);
-      },
+      write(Author::Host),
       [component = log.component("plugin")](sy_log_level level) {
         return component->should_log(level_of(level));
       },
-      [sampled](std::string_view plugin) { return sampled->last_error(plugin); }};
+      [sampled](std::string_view plugin) { return sampled->last_error(plugin); },
+      write(Author::Plugin)};
 }
 
 } // namespace switchyard::host

@@ -23,7 +23,9 @@ void write_log(const sy_host* host, sy_log_level level, sy_string line) noexcept
   std::transform(line.data, line.data + size, clean.begin(), [](char c) {
     return static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? ' ' : c;
   });
-  services.shared.log.write(services.plugin, std::min(level, SY_LOG_ERROR), {clean.data(), size});
+  const auto& log = services.shared.log;
+  const auto& write = log.write_own ? log.write_own : log.write;
+  write(services.plugin, std::min(level, SY_LOG_ERROR), {clean.data(), size});
 }
 
 std::uint32_t log_enabled(const sy_host* host, sy_log_level level) noexcept {

@@ -8,7 +8,7 @@
 
 namespace switchyard::host {
 
-/// Where the lines of plugins go. Both functions are called on any thread.
+/// Where the lines of plugins go. Its functions are called on any thread.
 struct PluginLog {
   /// One line without control characters, at most kLogLineMax bytes.
   std::function<void(std::string_view plugin, sy_log_level level, std::string_view line)> write;
@@ -16,6 +16,11 @@ struct PluginLog {
 
   /// The last line that a plugin has written as an error; empty without one.
   std::function<std::string(std::string_view plugin)> last_error = {};
+
+  /// As `write`, for what the plugin says itself, of which no flood is to hide what the host says
+  /// about it. Empty: `write` takes that too.
+  std::function<void(std::string_view plugin, sy_log_level level, std::string_view line)>
+      write_own = {};
 };
 
 inline constexpr std::size_t kLogLineMax = 2048;

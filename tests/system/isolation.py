@@ -350,7 +350,7 @@ class Versions(VersionCase):
     """The plugin of swapped/ in a process of its own."""
 
     INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_fail_in_init", "swapped_hang_in_init", "swapped_shout_in_init", "swapped_unwell",
-                 "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve", "swapped_slow_to_begin")
+                 "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve", "swapped_slow_to_begin", "swapped_backtrace")
 
     def write(self, host=(), limits=(), swap=(), **settings):
         settings = {"library": self.good, "isolation": "process", **settings}
@@ -531,6 +531,15 @@ class Versions(VersionCase):
         process.wait_for_line(r"plugin.swapped: switchyard: crashed signal=4 \(SIGILL\) thread=loop-\d+ in plugin swapped generation 1\b.*sha256[= ][0-9a-f]{8}")
         process.wait_for_line(r'plugin.swapped: process ended pid=\d+ connections=1 reason="signal 4 \(Illegal instruction\)"')
         process.wait_for_line(r"plugin.swapped: process started again")
+        process.stop()
+
+    def test_no_backtrace_hides_that(self):
+        self.write(library=self.directory / "swapped_backtrace.so")
+        process = self.start()
+        self.assertEqual(self.says(), b"")
+        process.wait_for_line("process started again")
+        self.assertIn("switchyard: crashed signal=4", process.log)
+        self.assertIn("process ended pid=", process.log)
         process.stop()
 
     def test_each_call_of_a_restart_has_the_time_that_it_had_at_first(self):
