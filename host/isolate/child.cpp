@@ -117,13 +117,12 @@ private:
     }
   }
 
-  /// What has changed since the host was told; what it does not take is told the next time.
+  /// What has changed since the host was told. There may be no next time: this waits.
   void tell_metrics() {
     for (auto& sample : services_.metrics.samples(request_.plugin.name)) {
       const auto known = told_.find(sample.name);
       if (known != told_.end() && known->second == sample.value) continue;
-      const Counted counted{sample.counter, sample.value, sample.name, std::move(sample.help)};
-      if (control_.send(counted) != Channel::Sent::Whole) return;
+      tell(Counted{sample.counter, sample.value, sample.name, std::move(sample.help)});
       told_[sample.name] = sample.value;
     }
   }

@@ -95,8 +95,13 @@ void Lane::cut(CloseReason reason) {
     holdings = {};
     owner_.ended_elsewhere(id, reason);
   }
-  for (auto& [id, carried] : std::exchange(carried_, {}))
-    sy_pump_stop(carried->pump, static_cast<sy_close_reason>(reason));
+  std::erase_if(carried_, [reason](const auto& each) {
+    const auto& carried = *each.second;
+    // What the plugin has closed before the end of its process is all here.
+    const auto whole = reason == CloseReason::Internal && !carried.theirs.open();
+    if (!whole) sy_pump_stop(carried.pump, static_cast<sy_close_reason>(reason));
+    return !whole;
+  });
   deserted_.clear();
   if (std::exchange(pushing_, false)) wait_anew();
   take_back_sent();
