@@ -252,6 +252,23 @@ TEST_F(NetrpcLifecycle, WaitsForAPeersGoodbyeForAWhile) {
   drained.wait();
 }
 
+// A window that it gives after a close would be answered with a reset, which destroys the rest.
+TEST_F(NetrpcLifecycle, WaitsOnForAPeerThatMayStillBeReading) {
+  const auto client = open(kSingle);
+  auto drained = drain();
+  settle();
+  advance(kSecond);
+  EXPECT_EQ(client.receive_all(), "");
+  for (int times = 0; times < 2; ++times) {
+    client.send("more");
+    settle();
+    advance(9 * kSecond);
+    ASSERT_EQ(host.connections, 1);
+  }
+  advance(kSecond);
+  drained.wait();
+}
+
 TEST_F(NetrpcLifecycle, TakesNoConnectionWhileItDrains) {
   const auto client = open(kSingle);
   auto drained = drain();
