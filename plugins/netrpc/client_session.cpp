@@ -223,6 +223,12 @@ void ClientSession::receive_end() {
 
 void ClientSession::begin_drain() {
   retire();
+  for (const auto& stream : streams_) {
+    if (const auto& call = stream.invocation; call && call->blocks()) call->end_early(*call);
+  }
+  for (auto& call : queued_) {
+    if (call.blocks()) call.end_early(call);
+  }
 }
 
 ClientSession::Stream* ClientSession::find(std::uint32_t id) {

@@ -19,6 +19,8 @@ sy_netrpc_invocation::sy_netrpc_invocation(
           std::string{switchyard::view(request.address)},
           std::string{switchyard::view(request.server_name)}},
       method_{switchyard::view(request.method)},
+      blocks_{
+          SY_HAS(&request, sy_netrpc_request, flags) && (request.flags & SY_NETRPC_BLOCKS) != 0},
       done_{done},
       context_{context},
       due_{pool.loop().deadlines.now() + std::chrono::nanoseconds{request.timeout}},

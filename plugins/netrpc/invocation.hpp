@@ -66,6 +66,9 @@ public:
 
   [[nodiscard]] const std::string& method() const noexcept { return method_; }
 
+  /// It has SY_NETRPC_BLOCKS.
+  [[nodiscard]] bool blocks() const noexcept { return blocks_; }
+
   /// The body; whoever sends it may take it away.
   std::vector<std::byte> body;
 
@@ -91,6 +94,7 @@ private:
   switchyard::netrpc::ClientPool& pool_;
   const switchyard::netrpc::Destination destination_;
   const std::string method_;
+  const bool blocks_;
   sy_netrpc_done done_; ///< null once called
   void* const context_;
   const std::chrono::nanoseconds due_;

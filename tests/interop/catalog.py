@@ -462,6 +462,21 @@ class Catalog(Clustered):
             follower.server.signal(signal.SIGTERM)
             self.assertIn(waits.result(timeout=15)[0], ("", "No cluster leader"))
 
+    def test_a_watch_that_was_forwarded_does_not_keep_a_netrpc_that_is_taken_back(self):
+        members = self.cluster(2)
+        leader = self.leader_of(members)
+        follower = next(member for member in members if member is not leader)
+        speaker = self.speaker(follower)  # stays with the first generation
+        index = speaker.ask("KVS.Get", {"Key": "any"})["Index"]
+        command("plugin", "swap", "netrpc", "--socket", follower.server.socket)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            waits = pool.submit(speaker.call, "KVS.Get", pack({"Key": "any", "MinQueryIndex": index, "MaxQueryTime": 60 * 10**9}))
+            until(lambda: leader.server.metrics()["switchyard_catalog_blocking_queries"] == 1, "it waits at the leader")
+            command("plugin", "rollback", "netrpc", "--socket", follower.server.socket)
+            self.assertEqual(waits.result()[0], "")
+        until(lambda: all(len(plugin["generations"]) == 1 for plugin in follower.server.status()["plugins"]), "it has left")
+        self.assertNotIn("was cut", follower.server.log)
+
     def test_a_follower_says_how_long_ago_it_has_heard_of_a_leader(self):
         members = self.cluster(3)
         leader = self.leader_of(members)

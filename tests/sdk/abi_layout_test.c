@@ -229,7 +229,8 @@ FROZEN(sy_netrpc_request, server_name, 24);
 FROZEN(sy_netrpc_request, method, 40);
 FROZEN(sy_netrpc_request, body, 56);
 FROZEN(sy_netrpc_request, timeout, 72);
-SIZE(sy_netrpc_request, 80);
+FROZEN(sy_netrpc_request, flags, 80);
+SIZE(sy_netrpc_request, 88);
 
 FROZEN(sy_netrpc_client, struct_size, 0);
 FROZEN(sy_netrpc_client, reserved, 4);

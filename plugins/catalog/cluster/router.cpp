@@ -160,6 +160,7 @@ void Router::forward(CallPointer call, Terms terms, Here here, const std::string
   const auto now = hurried ? consul::without_wait(call->body()) : std::vector<std::byte>{};
   request.body = to_c(now.empty() ? call->body() : std::span{now});
   request.timeout = static_cast<std::uint64_t>((forward->terms.patience + hold_).count());
+  request.flags = forward->terms.blocks && !hurried ? SY_NETRPC_BLOCKS : 0;
   sy_netrpc_invocation* invocation = nullptr;
   const auto status =
       client->call(client.provider(), &request, &Router::answered, forward.get(), &invocation);
@@ -167,7 +168,8 @@ void Router::forward(CallPointer call, Terms terms, Here here, const std::string
     return again(std::move(call), std::move(forward->terms), std::move(forward->here));
   }
   metrics_.forwarded.add();
-  forwarded_[forward->id] = {invocation, forward->terms.read, address};
+  forwarded_[forward->id] = {
+      invocation, forward->terms.read && !hurried, forward->terms.read, address};
   static_cast<void>(forward.release());
 }
 
@@ -212,7 +214,7 @@ void Router::cancel(const sy_netrpc_call* call) {
   const std::lock_guard lock{mutex_};
   const auto found = forwarded_.find(call);
   if (found == forwarded_.end()) return;
-  if (!found->second.read) return;
+  if (!found->second.waits) return; // one that is hurried already would get no answer
   found->second.cancelled = true;
   if (const auto client = client_.lease())
     client->cancel(client.provider(), found->second.invocation);

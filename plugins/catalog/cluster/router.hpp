@@ -29,6 +29,7 @@ struct Terms {
   bool stale = false;                  ///< any server may answer it
   std::chrono::nanoseconds patience{}; ///< how long another server may take
   bool own = false;                    ///< only this server answers it, whoever leads
+  bool blocks = false;                 ///< a read that waits for a change
 };
 
 /// Takes a call to the server that answers it: this one, or the leader. Source: Consul 1.8.7's
@@ -115,6 +116,7 @@ private:
 
   struct Forwarded {
     sy_netrpc_invocation* invocation;
+    bool waits; ///< a read that has not been hurried
     bool read;
     std::string address;
     bool cancelled = false;

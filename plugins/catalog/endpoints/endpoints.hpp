@@ -109,7 +109,8 @@ public:
           .datacenter = request.datacenter,
           .read = true,
           .stale = request.allow_stale,
-          .patience = patience(request)};
+          .patience = patience(request),
+          .blocks = request.min_query_index != 0};
       server_.router().route(
           std::move(call),
           std::move(terms),
@@ -202,7 +203,8 @@ private:
           .datacenter = request.datacenter,
           .read = true,
           .stale = request.allow_stale,
-          .patience = patience(request)};
+          .patience = patience(request),
+          .blocks = request.min_query_index != 0};
       if (request.min_query_index != 0) server_.queries().announce(call);
       auto here = here_for(terms, std::make_shared<const Request>(std::move(request)), reading);
       server_.router().route(std::move(call), std::move(terms), std::move(here));

@@ -566,6 +566,26 @@ TEST_F(NetrpcClient, FinishesItsCallsBeforeItIsDrained) {
   drained.wait();
 }
 
+TEST_F(NetrpcClient, DoesNotWaitForACallThatBlocks) {
+  auto blocking = to("127.0.0.1:8300", "Status.Ping");
+  blocking.flags = SY_NETRPC_BLOCKS;
+  auto older = blocking;
+  older.struct_size = offsetof(sy_netrpc_request, flags);
+  Asked watch;
+  Asked plain;
+  call(watch, blocking);
+  call(plain, older);
+  auto server = reach_test();
+  server.receive(3, request(2, "Status.Ping").size());
+  auto drained = drain();
+  EXPECT_EQ(watch.outcome().status, SY_CANCELLED);
+  server.send(3, response(2, "Status.Ping"));
+  EXPECT_EQ(plain.outcome().status, SY_OK);
+  server.read_to_end();
+  server.socket().close();
+  drained.wait();
+}
+
 TEST_F(NetrpcClient, IsDrainedWhenACallThatNeverHadAStreamHasEnded) {
   std::deque<Asked> asked(257);
   for (auto& each : asked)

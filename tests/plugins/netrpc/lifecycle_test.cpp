@@ -338,7 +338,8 @@ TEST_F(NetrpcLifecycle, EndsNothingButItselfWhenItIsGivenUp) {
       .server_name = {},
       .method = text("Status.Ping"),
       .body = {"\x80", 1},
-      .timeout = kSecond};
+      .timeout = kSecond,
+      .flags = 0};
   const auto never = [](void*, sy_status, sy_string, sy_bytes) { FAIL(); };
   EXPECT_EQ(client.call(instance, &call, never, nullptr, &invocation), SY_CANCELLED);
 

@@ -13,6 +13,11 @@ extern "C" {
 /* The `error` of a call that was cancelled, or whose time was up, before any of it was sent. */
 #define SY_NETRPC_NOT_SENT "not sent"
 
+/* The call waits for something to happen at the other server, and can be made again: a netrpc that
+ * drains does not wait for it, but ends it with SY_CANCELLED. An earlier one knows nothing of it.
+ */
+#define SY_NETRPC_BLOCKS 1u
+
 typedef struct sy_netrpc_request {
   uint32_t struct_size;
   sy_dial_tls tls;       /* not INSECURE, behind which there is no yamux, nor OFFER */
@@ -21,6 +26,7 @@ typedef struct sy_netrpc_request {
   sy_string method;      /* "Service.Method" */
   sy_bytes body;         /* one msgpack object */
   uint64_t timeout;      /* nanoseconds for the whole call, dialling included; > 0 */
+  uint64_t flags;        /* SY_NETRPC_BLOCKS, or 0 */
 } sy_netrpc_request;
 
 typedef struct sy_netrpc_client {
