@@ -85,14 +85,23 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
   archives_.leave(done);
 }
 
-/// Hands over what the log does not say, as objects of msgpack: which keys nobody may lock yet,
-/// whether there has been a leader, device and inode of the directory, the datacenter, the ids of
-/// servers that are Consuls. Early versions write and read fewer.
 void Instance::quiesce(const StateSink& sink) {
   prove_room(server_.config().data_dir);
   archives_.close();
   streams_.end();
   server_.let_go();
+  try {
+    sink.write(handed_over());
+  } catch (const std::exception&) { // nobody calls take_over() after a quiesce() that has failed
+    activate();
+    throw;
+  }
+}
+
+/// What the log does not say, as objects of msgpack: which keys nobody may lock yet, whether there
+/// has been a leader, device and inode of the directory, the datacenter, the ids of servers that
+/// are Consuls. Early versions write and read fewer.
+std::vector<std::byte> Instance::handed_over() {
   auto state = server_.lock_delays().save(LockDelays::Clock::now());
   const auto [device, inode] = identity_of(server_.config().data_dir);
   msgpack::Writer writer{state};
@@ -104,7 +113,7 @@ void Instance::quiesce(const StateSink& sink) {
   writer.array(static_cast<std::uint32_t>(consuls.size()));
   for (const auto& id : consuls)
     writer.string(id);
-  sink.write(state);
+  return state;
 }
 
 void Instance::take_over(const State& state) {

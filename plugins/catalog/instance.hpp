@@ -63,6 +63,8 @@ public:
   [[nodiscard]] Server& server() noexcept { return server_; }
 
 private:
+  [[nodiscard]] std::vector<std::byte> handed_over();
+
   Server server_;
   Endpoints endpoints_;
   ArchiveConnections archives_;

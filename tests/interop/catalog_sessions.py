@@ -65,6 +65,14 @@ class Sessions(Clustered):
         self.assertFalse(self.lock(second))
         self.assertTrue(self.lock(second, "another"))
 
+    def test_it_serves_on_when_lock_delays_are_too_many_to_hand_over(self):
+        session = self.session(LockDelay=60 * SECOND)
+        for number in range(170):
+            self.assertTrue(self.lock(session, f"{number}".ljust(400_000, "k")))
+        self.speaker.ask("Session.Apply", HERE | {"Op": "destroy", "Session": {"ID": session}})
+        self.assertIn("too long", command("plugin", "swap", "catalog", "--socket", self.member.server.socket, expected=1))
+        self.assertTrue(self.lock(self.session()))
+
     def test_no_blocking_query_fails_in_a_swap(self):
         """Each watcher is answered as the swap begins, and so asks again while nobody has the state."""
         over = threading.Event()
