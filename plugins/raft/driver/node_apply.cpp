@@ -259,6 +259,7 @@ void Node::tell_leadership(std::unique_lock<std::mutex>& lock) {
   if (machine) machine->tell(change);
   machine.reset();
   lock.lock();
+  if (refusing_) progress_.notify_all();
 }
 
 /// It was told to keep what it has restored up to `restored`, and cannot say that it did not.

@@ -49,7 +49,10 @@ void Node::step_aside() {
     progress_.notify_all();
   });
   std::unique_lock lock{mutex_};
-  progress_.wait_until(lock, begun + limit, [&] { return *left; });
+  // The state machine is told nothing in the pause, and would answer as the leader's meanwhile.
+  progress_.wait_until(lock, begun + limit, [&] {
+    return *left && !(leadership_ && machine_usable() && machine_placed_);
+  });
 }
 
 HandOver Node::quiet() {
