@@ -70,12 +70,6 @@ std::string configured_sha256(
   return {};
 }
 
-/// Whether the file, which has named one of the two versions of a quarantine, names a third one.
-bool is_upgraded(const SwapRecord& record, std::string_view configured) {
-  return (record.now.configured || record.before->configured) && !configured.empty() &&
-         configured != record.now.sha256 && configured != record.before->sha256;
-}
-
 /// Whether its copy is what it was, and can be `plugin`, whatever that pins.
 OrRefusal<std::string> judge_copy(const KeptVersion& version, PluginConfig plugin) {
   plugin.sha256 = version.sha256;
@@ -179,13 +173,6 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
     if (!record.quarantined && !record.now.configured &&
         configured_sha256(config.host, plugin) == record.now.sha256) {
       installed_.insert(plugin.name);
-      continue;
-    }
-    if (record.quarantined && is_upgraded(record, configured_sha256(config.host, plugin))) {
-      sentences.push_back(
-          about(plugin.name, record.now) + " is quarantined no more, for \"" + plugin.library +
-          "\" is another version by now: that is started");
-      unused_.insert(plugin.name);
       continue;
     }
     const auto own = sha256_of(host::source_of(config.host, plugin));

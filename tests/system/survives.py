@@ -524,16 +524,6 @@ class Crashes(VersionCase):
         self.assertEqual(self.says(), b"good\n")
         process.stop()
 
-    def test_hide_no_upgrade(self):
-        self.quarantine().stop()
-        upgrade = self.another("other.so")
-        self.install(upgrade, self.good.name)
-        process = self.start()
-        self.assertIn("is quarantined no more", process.log)
-        self.assertEqual(self.plugin()["sha256"], hashlib.sha256(upgrade.read_bytes()).hexdigest())
-        self.assertNotIn("quarantine", self.ask("status"))
-        process.stop()
-
     def test_of_a_file_installed_over_the_one_before_quarantine_it_too(self):
         self.write()
         process = self.start()
