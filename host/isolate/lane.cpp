@@ -98,9 +98,10 @@ void Lane::cut(CloseReason reason) {
   std::erase_if(carried_, [reason](const auto& each) {
     const auto& carried = *each.second;
     // What the plugin has closed before the end of its process is all here.
-    const auto whole = reason == CloseReason::Internal && !carried.theirs.open();
-    if (!whole) sy_pump_stop(carried.pump, static_cast<sy_close_reason>(reason));
-    return !whole;
+    if (reason == CloseReason::Internal && !carried.theirs.open()) return false;
+    forgo_goodbye(*carried.pump);
+    sy_pump_stop(carried.pump, static_cast<sy_close_reason>(reason));
+    return true;
   });
   deserted_.clear();
   if (std::exchange(pushing_, false)) wait_anew();

@@ -51,7 +51,7 @@ public:
   /// A process is there, at the other end of `channel`: those that wait go first.
   void open(Channel channel);
 
-  /// The process has gone, and what it had with it: closed as "internal".
+  /// The process has gone, and what it had open with it: closed as "internal".
   void cut() { cut(CloseReason::Internal); }
 
   /// Takes a connection of the `protocol`-th protocol in the manifest, as sy_plugin.serve.

@@ -545,7 +545,7 @@ std::string StandIn::bury(std::string why) {
   shown_.begin_anew();
   note_health({});
   if (active_) restart_at_ = Clock::now() + backoff_.after(life);
-  drained(); // of one that drains nothing is left
+  drained(); // of one that drains nothing is waited for
   return why;
 }
 
