@@ -209,6 +209,7 @@ void Instance::drain(std::chrono::nanoseconds deadline, DrainDone done) {
   // A unary call ends by itself, unless it waits for something to happen: then it is told in time.
   const auto half = (end - std::min(now, end)) / 2;
   halfway_alarm_.due = now + half;
+  last_call_ = now + half + half * 3 / 4;
   leaving_time_ = std::clamp(std::chrono::nanoseconds{half}, kLeavingTimeMin, kLeavingTimeMax);
   bool ended = false;
   {
@@ -297,7 +298,9 @@ void Instance::hurry() {
 void Instance::look_after_direct() {
   if (!handed_over_.any_open()) return end_direct();
   const auto now = loops_api_.now(host_.get());
-  live_calls_.ask_aged(now >= halfway_alarm_.due, std::chrono::nanoseconds{now});
+  const auto by =
+      now < last_call_ ? std::chrono::nanoseconds{now} : std::chrono::nanoseconds::max();
+  live_calls_.ask_aged(now >= halfway_alarm_.due, by);
   direct_alarm_.due = now + nanoseconds(kLookInterval);
   direct_alarm_.start();
 }

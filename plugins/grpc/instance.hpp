@@ -139,6 +139,7 @@ private:
   Descriptors handed_over_;
   std::atomic<std::size_t> to_drain_ = 0;   ///< loops whose clients have not been told
   std::chrono::nanoseconds leaving_time_{}; ///< as Loop::drain has it; set before loops are told
+  std::uint64_t last_call_ = 0; ///< from then on direct calls are told to end, aged or not
   Alarm halfway_alarm_;
   Alarm direct_alarm_;
   std::atomic<bool> direct_ended_ = false;

@@ -82,11 +82,11 @@ def every_way(test):
     return run
 
 
-def serve(swap=None, **more):
+def serve(swap=None, limits=(), **more):
     return Server(
         swap=swap,
         tls=certificates,
-        limits={"connections_per_client": 0},
+        limits={"connections_per_client": 0, **dict(limits)},
         listeners=[
             {"name": "server", "address": "127.0.0.1:0"},
             {"name": "clear", "address": "127.0.0.1:0", "protocol": "grpc.external"},
@@ -200,6 +200,19 @@ class Swapped(unittest.TestCase):
         command("plugin", "swap", "grpc", "--socket", server.socket)
         self.assertTrue(settles(lambda: len(server.status()["plugins"][0]["generations"]) == 1, STEP))
 
+    def chat(self, echo):
+        """The answers that follow the first in a stream that stays open."""
+        over = threading.Event()
+        self.addCleanup(over.set)
+
+        def requests():
+            yield request(b"one")
+            over.wait(STEP)
+
+        answers = echo.chat(requests(), timeout=STEP)
+        next(answers)
+        return answers
+
     def test_a_client_that_watches_health_loses_no_call(self):
         watches = {"loadBalancingConfig": [{"round_robin": {}}], "healthCheckConfig": {"serviceName": ""}}
         for listener in "clear", "direct":
@@ -210,25 +223,18 @@ class Swapped(unittest.TestCase):
                     self.swap(server)
                     self.assertEqual(callers.end()[:3], [])
 
+    def test_a_direct_stream_that_is_too_young_to_age_is_told_in_time(self):
+        with serve({"window": "0s"}, {"drain_timeout": "8s"}, max_connection_age="1h") as server, Echo(text(server.addresses["direct"])) as echo:
+            answers = self.chat(echo)
+            command("plugin", "swap", "grpc", "--socket", server.socket)
+            self.assertEqual(list(answers), [])
+
     def test_a_direct_stream_is_told_to_end_once_its_client_goes_elsewhere(self):
         with serve({"window": "0s"}, max_connection_age="4s") as server, Echo(text(server.addresses["direct"])) as echo:
-            over = threading.Event()
-            self.addCleanup(over.set)
-
-            def requests():
-                yield request(b"one")
-                over.wait(STEP)
-
-            def chat():
-                answers = echo.chat(requests(), timeout=STEP)
-                next(answers)
-                return answers
-
-            first = chat()
+            first = self.chat(echo)
             command("plugin", "swap", "grpc", "--socket", server.socket)
-            with contextlib.suppress(grpc.RpcError):
-                list(first)
-            second = chat()
+            self.assertEqual(list(first), [])
+            second = self.chat(echo)
             self.assertTrue(settles(lambda: len(server.status()["plugins"][0]["generations"]) == 1, STEP))
             self.assertTrue(second.is_active(), "it is with the new generation")
             self.assertNotIn("was cut", server.log)
