@@ -63,7 +63,6 @@ void Instance::look_again_if_unread() {
 }
 
 void Instance::leave() {
-  server_.leave(true); // at once: what is proposed behind the next version's barrier would stay
   server_.worker().post([this] { upkeep_.leave(); });
 }
 

@@ -127,6 +127,9 @@ void Upkeep::leave() {
   server_.leave(true);
   for (const auto& [_, session] : sessions_.all())
     session->leave();
+  for (const auto& [_, said_on] : saying_) {
+    if (const auto channel = said_on.lock()) channel->close();
+  }
   wake_all();
 }
 
@@ -224,9 +227,12 @@ Task<> Upkeep::say_deleted(messages::Peering peering, std::string secret) {
   terminated.mutable_terminated();
   for (int next = 0; Workers::Clock::now() < until; ++next) {
     co_await wait(std::make_shared<Signal>(), kSayPause);
-    if (server_.leaves() || !server_.leads()) co_return;
-    GrpcChannel channel{server_.grpc(), target_of(peering, addresses.Get(next % addresses.size()))};
-    GrpcStream stream{channel, SY_GRPC_BIDIRECTIONAL, kStreamResources, GrpcCallOptions{kSayLimit}};
+    if (server_.leaves() || !server_.leads()) break;
+    const auto target = target_of(peering, addresses.Get(next % addresses.size()));
+    const auto channel = std::make_shared<GrpcChannel>(server_.grpc(), target);
+    saying_[peering.id()] = channel;
+    GrpcStream stream{
+        *channel, SY_GRPC_BIDIRECTIONAL, kStreamResources, GrpcCallOptions{kSayLimit}};
     static_cast<void>(co_await stream.send(open)); // the status tells
     static_cast<void>(co_await stream.send(terminated));
     static_cast<void>(stream.finish_sending());
@@ -234,7 +240,8 @@ Task<> Upkeep::say_deleted(messages::Peering peering, std::string secret) {
     }
     const auto end = co_await stream.ended();
     co_await server_.worker().turn();
-    if (!has_walked_out(end.status.code)) co_return;
+    saying_.erase(peering.id());
+    if (!has_walked_out(end.status.code) && end.status.code != SY_GRPC_CANCELLED) co_return;
   }
   server_.host().log(
       SY_LOG_WARN,

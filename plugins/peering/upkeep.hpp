@@ -73,7 +73,8 @@ private:
   std::map<std::string, Dialled> dialled_;              ///< by the ids of their peerings
   std::set<std::string> cleaning_;                      ///< ids of ended ones whose remains go
   std::map<std::string, messages::PeeringState> clean_; ///< the same, and whose remains have gone
-  std::deque<std::string> deleted_;                     ///< ids, the latest last
+  std::map<std::string, std::weak_ptr<GrpcChannel>> saying_; ///< that it was deleted, by its id
+  std::deque<std::string> deleted_;                          ///< ids, the latest last
   std::uint64_t restores_ = 0; ///< of the catalog, of whose state that is known
   std::set<std::shared_ptr<Signal>> waiting_;
   Workers::Alarm again_; ///< looks once more

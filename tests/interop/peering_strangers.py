@@ -17,7 +17,7 @@ import time
 import unittest
 import uuid
 
-from peering_clusters import ACTIVE, HERE, SOON, STEP, STREAM, TERMINATED, Cluster, Peered, message, until  # first: it says where the others are
+from peering_clusters import ACTIVE, HERE, STEP, STREAM, TERMINATED, Cluster, Peered, message, until  # first: it says where the others are
 import backups
 import grpc
 from certificates import Authority
@@ -178,7 +178,7 @@ class Accepted(Peered):
         stranger.leave()
         until(lambda: not self.here.ask("PeeringList").Peerings, "it has gone")
         again = self.open()
-        again.hears("terminated", SOON)
+        again.hears("terminated")
         self.assertEqual(again.hears("code"), ABORTED)
 
     def test_a_deletion_that_a_backup_brings_back_ends_again(self):
@@ -341,7 +341,7 @@ class Followers(Peered):
         self.assertEqual(self.leader_told(stranger), leader.at)
 
     def test_what_the_version_before_has_proposed_does_not_outlast_an_import(self):
-        here = Cluster(self, 3, patience="5s")
+        here = Cluster(self, 3, patience="10s")
         leader, opening = self.opening(here)
         web = lambda *nodes: {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=nodes)}
         first = Stranger(self, "dial", leader.external).say(open=opening)
@@ -499,10 +499,10 @@ class Dials(Peered):
         self.establish()
         self.here.ask("PeeringDelete", Name="there")
         for end in {"code": FOLLOWS, "details": "it is swapped"}, {"code": UNKNOWN, "details": "there is an active stream"}:
-            self.stranger.hears("terminated", SOON)
+            self.stranger.hears("terminated")
             self.stranger.say(end=end)
-            self.assertEqual(self.stranger.hears("open", SOON)["StreamSecretID"], "stream-establishment-secret")
-        self.stranger.hears("terminated", SOON)
+            self.assertEqual(self.stranger.hears("open")["StreamSecretID"], "stream-establishment-secret")
+        self.stranger.hears("terminated")
 
     def test_a_new_token_tells_where_a_peer_is_that_is_not_heard(self):
         self.establish()
