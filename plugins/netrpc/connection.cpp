@@ -203,7 +203,7 @@ void Connection::read() {
   const auto hand_on = [&] {
     const auto count = std::exchange(filled, 0);
     if (count > 0 && !finish_) receive(scratch.first(count));
-    // It may be far behind, and give windows as it reads. The drain has a limit.
+    // It may be far behind, and send windows, or requests, as it reads. The drain has a limit.
     if (count > 0 && said_goodbye_ && finish_ == SY_CLOSE_DRAINED)
       loop_.deadlines.arm_after(overdue_, loop_.config.request_timeout);
   };

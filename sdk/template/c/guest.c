@@ -7,7 +7,7 @@
 #include <time.h>
 
 #define PATIENCE UINT64_C(60000000000) /* ns a guest may say nothing, or read nothing */
-#define LAST_CALL UINT64_C(1000000000) /* ns of a drain for a first word, or a last one */
+#define LAST_CALL UINT64_C(1000000000) /* ns a guest may say nothing in a drain */
 #define WAIT_LIMIT 5                   /* seconds */
 
 struct guest {

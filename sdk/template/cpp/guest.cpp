@@ -13,7 +13,7 @@ using namespace switchyard;
 namespace {
 
 constexpr auto kPatience = 60s; ///< a guest may say nothing, or read nothing
-constexpr auto kLastCall = 1s;  ///< of a drain for a first word, or a last one
+constexpr auto kLastCall = 1s;  ///< a guest may say nothing in a drain
 constexpr auto kWaitLimit = 5s;
 
 } // namespace

@@ -252,7 +252,7 @@ TEST_F(NetrpcLifecycle, WaitsForAPeersGoodbyeForAWhile) {
   drained.wait();
 }
 
-// A window that it gives after a close would be answered with a reset, which destroys the rest.
+// What it sends after a close would be answered with a reset, which destroys the rest.
 TEST_F(NetrpcLifecycle, WaitsOnForAPeerThatMayStillBeReading) {
   const auto client = open(kSingle);
   auto drained = drain();

@@ -14,7 +14,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 const PATIENCE: u64 = 60_000_000_000; // ns a guest may say nothing, or read nothing
-const LAST_CALL: u64 = 1_000_000_000; // ns of a drain for a first word, or a last one
+const LAST_CALL: u64 = 1_000_000_000; // ns a guest may say nothing in a drain
 const WAIT_LIMIT: Duration = Duration::from_secs(5);
 
 /// Why a guest has to leave.
