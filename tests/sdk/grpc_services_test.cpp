@@ -362,6 +362,33 @@ TEST_F(GrpcServiceTest, SpeaksBothWays) {
   EXPECT_THAT(call.finished, ElementsAre("0  "));
 }
 
+Task<> listen_beside(GrpcCall& call, bool& ended) {
+  const auto received = co_await call.receive<std::string>();
+  ended = received.error() == Status::Cancelled;
+}
+
+Task<GrpcStatus> tell_while_listening(GrpcCall& call) {
+  bool ended = false;
+  auto listener = listen_beside(call, ended);
+  listener.start([](void*, std::exception_ptr) {}, nullptr);
+  const std::string told = "told";
+  static_cast<void>(co_await call.send(told));
+  call.stop_receiving();
+  EXPECT_TRUE(ended);
+  co_return GrpcStatus{};
+}
+
+TEST_F(GrpcServiceTest, EndsWhoReadsBesideAMethod) {
+  GrpcMethods methods;
+  methods.bidirectional("Tell", tell_while_listening);
+  const auto service = offer(std::move(methods));
+  Call call{"Tell"};
+  call.begin("");
+  call.sent();
+  EXPECT_THAT(call.finished, ElementsAre("0  "));
+  call.deliver(SY_CANCELLED, ""); // what was in flight completes later
+}
+
 TEST_F(GrpcServiceTest, WaitsForNoClientInADrain) {
   GrpcMethods methods;
   methods.client_streaming<Number>("Sum", sum);

@@ -92,6 +92,9 @@ public:
 /// Build with -O2, as the templates do: at -O0 and -O1, and under a sanitizer, g++ makes no tail
 /// call from one coroutine to the next (its bug 100897), and a loop that awaits tens of thousands
 /// of tasks which end without a wait uses up the stack.
+///
+/// g++ 12.2 (Debian 12) miscompiles a coroutine that has co_await in the condition of an if or a
+/// while and no variable in its outermost block: it traps, or never runs. Await into a variable.
 template <class T>
 class [[nodiscard]] Task {
 public:

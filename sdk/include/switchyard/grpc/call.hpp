@@ -67,10 +67,19 @@ public:
                     }};
   }
 
-  /// co_await: the client's next message; Status::Cancelled as soon as cancelled(), too.
+  /// co_await: the client's next message; Status::Cancelled as soon as cancelled(), too. A
+  /// coroutine must not be destroyed while it waits here: a method that has one read beside it
+  /// calls stop_receiving(), and waits for the end of that one before it returns.
   template <GrpcMessage Message>
   [[nodiscard]] auto receive() {
     return Receive<Message>{*this};
+  }
+
+  /// From now on cancelled(), though messages can still be sent. A receive() that waits goes on
+  /// inside of this, unless a message has just woken it on another thread.
+  void stop_receiving() noexcept {
+    cancelled_ = true;
+    arrived(this, SY_CANCELLED, {});
   }
 
 private:
@@ -136,11 +145,6 @@ private:
   static void arrived(void* self, sy_status status, sy_bytes message) noexcept {
     auto* const receiver = static_cast<GrpcCall*>(self)->receiver_.exchange(nullptr);
     if (receiver != nullptr) receiver->go_on(status, message);
-  }
-
-  void be_cancelled() noexcept {
-    cancelled_ = true;
-    arrived(this, SY_CANCELLED, {});
   }
 
   template <class Message>
@@ -214,7 +218,7 @@ public:
 
   /// As sy_grpc_service.cancel.
   static void cancelled(sy_grpc_call* raw) noexcept {
-    if (raw->user != nullptr) static_cast<GrpcCoroutine*>(raw->user)->call_.be_cancelled();
+    if (raw->user != nullptr) static_cast<GrpcCoroutine*>(raw->user)->call_.stop_receiving();
   }
 
   /// As sy_grpc_service.ended.
