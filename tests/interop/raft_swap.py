@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import shutil
+import socket
 import tempfile
 import time
 import unittest
@@ -14,7 +15,8 @@ import unittest
 from raft_nodes import HEARTBEAT, Cluster, Ours, pause, resume, until
 from raft_written import WRITERS, Load
 
-from process import settles  # the path is set by raft_nodes
+from callers import Callers  # the path is set by raft_nodes
+from process import settles
 from server import PLUGINS, SANITIZED, SOAK, command
 
 VERSIONS = pathlib.Path(os.environ.get("INTEROP_RAFT_VERSIONS", PLUGINS.parent.parent / "tests/interop/raft_versions"))
@@ -201,6 +203,23 @@ class Swap(unittest.TestCase):
                 self.check(cluster, load)
             shutil.rmtree(self.directory)
             self.directory.mkdir()
+
+    def test_a_client_that_reads_late_loses_no_answer(self):
+        with self.cluster(1, swap={"window": "0s"}) as cluster, socket.socket() as client:
+            node = cluster.leader()
+            before = node.sum()[0]
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1)  # the answers wait in the server's kernel
+            client.settimeout(60)
+            client.connect(node.server.addresses["raft_kv"])
+            client.sendall(b"apply set k v\n" * 300)
+            until(lambda: node.sum()[0] == before + 300, "all are applied")
+            talks_on = Callers(lambda: client.send(b"x"), threads=1, pause=0.02)
+            self.addCleanup(talks_on.end)
+            command("plugin", "swap", "raft_kv", "--socket", node.server.socket)
+            sent = talks_on.calls
+            until(lambda: talks_on.errors or talks_on.calls > sent + 10, "it has talked on")
+            with client.makefile() as answers:
+                self.assertEqual([line[:2] for line in answers], ["ok"] * 300)
 
     def test_the_state_machine_is_exchanged(self):
         """raft_kv: the new one is brought to where the log is, and the old one when it is taken back."""

@@ -251,7 +251,6 @@ TEST_F(Echo, DrainsWhatIsIdleAtOnce) {
   EXPECT_EQ(stream.receive_all(), "");
   EXPECT_EQ(descriptor.receive_all(), "");
   EXPECT_EQ(tunnel.receive_all(), "");
-  tunnel.finish();
   done.wait();
 }
 

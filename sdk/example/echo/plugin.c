@@ -111,12 +111,17 @@ static sy_status health(sy_instance* instance, sy_error* error) {
   return SY_OK;
 }
 
+static void drain_loop(echo_loop* loop) {
+  echo_streams_drain(loop);
+  echo_tunnels_drain(loop);
+}
+
 static sy_status
 drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* context) {
   (void)deadline;
   echo_poller_ask(&instance->poller, ECHO_POLLER_DRAIN);
   /* A loop that is late drains when it comes round. */
-  (void)echo_loops_visit(&instance->loops, &echo_streams_drain);
+  (void)echo_loops_visit(&instance->loops, &drain_loop);
   echo_drain_begin(&instance->drain, done, context);
   return SY_OK;
 }

@@ -42,7 +42,10 @@ sy_status echo_tunnel_serve(echo_loop* loop, echo_poller* poller, sy_connection*
   if (status != SY_OK) {
     free(tunnel);
     echo_drain_leave(shared->drain);
-    return status;
+    if (status != SY_LIMIT) return status;
+    /* No refusal: that is held against a new version, and clients can use descriptors up. */
+    connection->api->close(connection, SY_CLOSE_LIMIT);
+    return SY_OK;
   }
 
   /* From here on the connection is ours, whatever happens. */
@@ -59,6 +62,13 @@ sy_status echo_tunnel_serve(echo_loop* loop, echo_poller* poller, sy_connection*
       echo_guest_create(ends[1], shared->loops->now(shared->host), shared->config, shared->drain);
   if (guest != NULL) (void)echo_poller_add(poller, guest);
   return SY_OK;
+}
+
+void echo_tunnels_drain(echo_loop* loop) {
+  for (echo_link *at = loop->tunnels.next, *next; at != &loop->tunnels; at = next) {
+    next = at->next; /* it may end at once */
+    sy_pump_leave(((echo_tunnel*)at)->pump, SY_CLOSE_DRAINED, LINGER);
+  }
 }
 
 void echo_tunnels_end(echo_loop* loop) {

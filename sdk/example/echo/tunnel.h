@@ -8,5 +8,8 @@
 /* Takes the connection when it returns SY_OK. */
 sy_status echo_tunnel_serve(echo_loop* loop, echo_poller* poller, sy_connection* connection);
 
+/* Each ends as soon as its guest has, without a wait for the peer. */
+void echo_tunnels_drain(echo_loop* loop);
+
 /* Ends all tunnels now. */
 void echo_tunnels_end(echo_loop* loop);

@@ -8,6 +8,8 @@
 
 #define READ_SIZE 65536
 #define PATIENCE UINT64_C(300000000000) /* ns for a whole line, and for reading an answer */
+#define LAST_CALL                                                                                  \
+  UINT64_C(1000000000) /* ns a client may say nothing once it has been told the end */
 
 struct kv_session {
   kv_service* service;
@@ -23,6 +25,7 @@ struct kv_session {
   char* answer;    /* being written, or on its way to the loop */
   int working;     /* a line waits for its answer */
   int ending;      /* at the next line */
+  int parting;     /* it has been told the end; what it still says is dropped */
 };
 
 /* Frees it once nobody needs it any more. */
@@ -63,20 +66,29 @@ static void end(kv_session* session, sy_close_reason reason) {
 static void patience_ends(void* context) {
   kv_session* const session = context;
   session->timer = NULL; /* a timer that has fired is gone */
-  end(session, SY_CLOSE_TIMED_OUT);
+  end(session, session->parting ? SY_CLOSE_DRAINED : SY_CLOSE_TIMED_OUT);
 }
 
 /* Begins the patience anew. 0: it could not, and the session has ended. */
 static int be_patient(kv_session* session) {
   const kv_service* const service = session->service;
   stop_timer(session);
-  const uint64_t due = service->loops->now(service->host) + PATIENCE;
+  const uint64_t due =
+      service->loops->now(service->host) + (session->parting ? LAST_CALL : PATIENCE);
   if (service->loops->start_timer(service->host, due, &patience_ends, session, &session->timer) ==
       SY_OK) {
     return 1;
   }
   end(session, SY_CLOSE_DRAINED);
   return 0;
+}
+
+/* Not a close: with something unread that is a reset, and answers on their way would be lost.
+ * As be_patient. */
+static int part(kv_session* session) {
+  if (!session->parting) (void)session->connection->api->shutdown_write(session->connection);
+  session->parting = 1;
+  return be_patient(session);
 }
 
 static void take_line(kv_session* session);
@@ -135,6 +147,17 @@ static void on_readable(void* context, sy_status status, size_t transferred) {
   }
 }
 
+static void hear_out(kv_session* session) {
+  sy_connection* const connection = session->connection;
+  char dropped[16384];
+  size_t got = 0;
+  const sy_status status = connection->api->try_read(connection, dropped, sizeof dropped, &got);
+  const int goes_on = status == SY_AGAIN || (status == SY_OK && got != 0);
+  if (!goes_on || connection->api->wait_readable(connection, &on_readable, session) != SY_OK) {
+    end(session, SY_CLOSE_DRAINED);
+  }
+}
+
 /* Reads until there is a line, and begins to work on it. */
 static void take_line(kv_session* session) {
   sy_connection* const connection = session->connection;
@@ -154,7 +177,7 @@ static void take_line(kv_session* session) {
       return;
     }
     if (session->ending) {
-      end(session, SY_CLOSE_DRAINED);
+      if (part(session)) hear_out(session);
       return;
     }
     if (session->size >= KV_LINE_MAX) {
@@ -230,7 +253,11 @@ static void end_on_loop(void* context) {
     if (found == NULL) break;
     more = 1;
     found->ending = 1;
-    if (all->at_once || (!found->working && found->answer == NULL)) end(found, SY_CLOSE_DRAINED);
+    if (all->at_once) {
+      end(found, SY_CLOSE_DRAINED);
+    } else if (!found->working && found->answer == NULL) {
+      (void)part(found);
+    }
   }
   free(all);
   pthread_mutex_lock(&service->mutex);
