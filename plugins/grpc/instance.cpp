@@ -161,13 +161,14 @@ sy_status Instance::serve(std::uint32_t protocol, switchyard::Connection& offere
 sy_status Instance::walk(
     Loop& loop, bool external, switchyard::Connection& offered, const sy_connection_info& info) {
   int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
-    return SY_LIMIT;
-  }
-  if (is_among_the_last(ends[1])) {
-    ::close(ends[0]);
-    ::close(ends[1]);
-    return SY_LIMIT;
+  const auto paired =
+      ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) == 0;
+  if (!paired || is_among_the_last(ends[1])) {
+    if (paired) ::close(ends[0]);
+    if (paired) ::close(ends[1]);
+    // No refusal: that is held against a new version, and clients can bring this about.
+    offered.close(SY_CLOSE_LIMIT);
+    return SY_OK;
   }
   sy_connection* inner = nullptr;
   const auto status = loops_api_.adopt(host_.get(), ends[0], &inner);

@@ -117,6 +117,19 @@ class Descriptors(unittest.TestCase):
             self.assertTrue(settles(refused, wire.LIMIT))
             self.assertLess(server.descriptors(), 256 - 32)
 
+    def test_those_that_find_none_are_not_held_against_the_plugin(self):
+        listeners = [{"name": "server", "address": "127.0.0.1:0"}]
+        with (
+            Server(descriptors=(256, 256), limits={"connections_per_client": 0}, listeners=listeners, plugins={"grpc": {"library": "grpc.so"}}) as server,
+            contextlib.ExitStack() as held,
+        ):
+            silent = [held.enter_context(wire.dial(server.address)) for _ in range(100)]
+            self.assertTrue(settles(lambda: server.status()["connections"]["accepted"] == 100))
+            for connection in silent:
+                connection.sendall(bytes([wire.GRPC]))
+            self.assertTrue(settles(lambda: server.status()["connections"]["closed"]["limit"] > 10))
+            self.assertEqual(server.status()["plugins"][0]["errors"], 0)
+
 
 class Calls(unittest.TestCase):
     @classmethod
