@@ -154,7 +154,15 @@ void Lane::close() {
 sy_status Lane::take(std::uint32_t protocol, Connection& connection) {
   Waiting taken{&connection, describe(connection, protocol), Loop::Clock::now() + patience_};
   // Of names that were verified none may be cut short: it would be another one.
-  if (taken.passed.peer_names.size() > kTextMax) return SY_LIMIT;
+  if (taken.passed.peer_names.size() > kTextMax) {
+    services_.shared.log.write(
+        services_.plugin,
+        SY_LOG_WARN,
+        "a certificate has too many names for a plugin in a process of its own remote=" +
+            taken.passed.remote);
+    connection.close(CloseReason::Limit); // no refusal: that is held against the plugin
+    return SY_OK;
+  }
   if (waiting_.size() >= kWaitingMax) return SY_BUSY;
   waiting_.push_back(std::move(taken));
   if (channel_ && !pushing_) send_waiting();

@@ -16,7 +16,7 @@ import unittest
 
 import wire
 from callers import Callers, pings
-from certificates import Authority, client_context
+from certificates import SERVER_NAMES, Authority, client_context
 from process import Process, freeze, settles
 from server import BINARY, PLUGINS, SANITIZED, SOAK, Server, command, configuration
 from swap import VERSIONS
@@ -103,6 +103,16 @@ class Serving(unittest.TestCase):
                         exchange(connection, LARGE, bytes([tag]))
                 self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
                 self.assertEqual((server.status()["connections"]["accepted"], plugin(server)["errors"]), (6, 0))
+
+    def test_a_certificate_with_too_many_names_is_not_held_against_the_plugin(self):
+        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
+            authority = Authority(pathlib.Path(scratch) / "ca", names=SERVER_NAMES + "".join(f",DNS:{number}.{'x' * 40}.example" for number in range(120)))
+            certificate, key = authority.issue("server")
+            tls = {"ca": authority.certificate, "certificate": certificate, "key": key, "verify_incoming": True}
+            with Server(tls=tls, plugins=ECHO) as server, wire.handshake(wire.dial(server.address), client_context(authority, (certificate, key))) as connection:
+                wire.send(connection, bytes([STREAM]))
+                server.wait_for_line("a certificate has too many names")
+                self.assertEqual((wire.read_to_end(connection), plugin(server)["errors"]), (b"", 0))
 
     def test_limits_hold_over_there(self):
         with Server(plugins=ECHO, limits={"connections_per_client": 2}) as server:
