@@ -247,6 +247,11 @@ OrRefusal<void> Swaps::Swap::flip() {
   losses_ = foresee_losses(plugin_, swaps_.around.plugins);
   watched_ = Clock::now();
   as_canary_ = account_of(*plugin_.candidate());
+  // Those that are still open can fail in the window, and count there.
+  const auto& services = plugin_.candidate()->services();
+  const std::uint64_t all = services.connections;
+  const auto open = all - std::min<std::uint64_t>(all, services.own_connections);
+  as_canary_.taken -= std::min(as_canary_.taken, open);
   const auto done = host::flip(swaps_.around, plugin_);
   pause_ = std::chrono::duration_cast<std::chrono::microseconds>(hand_over_.pause());
   if (!done) return done.error();

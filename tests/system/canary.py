@@ -84,6 +84,18 @@ class Canaries(Swap):
             self.alone(server, "swapped")
             self.assertEqual(len(self.mapped(server)), 1)
 
+    def test_answers_in_its_window_for_the_connections_that_it_has_kept(self):
+        with serving_good({"window": "10m"}) as server:
+            words = "plugin", "swap", "swapped", version("swapped_fails_late"), "--canary", 99, "--canary-for", "3s"
+            swap = Process([BINARY, *words, "--socket", server.socket])
+            self.addCleanup(swap.kill)
+            swap.wait_for_line("^canary begun")
+            with contextlib.ExitStack() as held:
+                for _ in range(20):
+                    wire.send(held.enter_context(wire.dial(server.address)), bytes([SWAPPED]))
+                self.assertEqual(swap.wait(), 0)
+            server.wait_for_line(r"generation 2 failed \d+ of its (19|20) connections")
+
     def test_that_turns_bad_is_not_flipped(self):
         with serving_good() as server:
             canary = Canary(self, server, "swapped", version("swapped_turns_bad"), 10)

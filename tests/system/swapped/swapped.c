@@ -168,6 +168,13 @@ static void gone(void* connection, sy_status status, size_t transferred) {
 }
 #endif
 
+#if defined(FAILS_LATE)
+static void fail_now(void* connection, sy_status status, size_t transferred) {
+  (void)status, (void)transferred;
+  ((sy_connection*)connection)->api->close(connection, SY_CLOSE_INTERNAL);
+}
+#endif
+
 #if defined(DEADLOCKS)
 /* Once it has had a second connection, whoever comes for its lock stays. */
 static void take_the_lock(void) {
@@ -248,6 +255,9 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #endif
 #if defined(REFUSE_CONNECTIONS)
   return SY_LIMIT;
+#elif defined(FAILS_LATE)
+  (void)connection->api->try_write(connection, &says, 1, &written);
+  return connection->api->wait_readable(connection, fail_now, connection);
 #endif
 #if defined(LINGER_ON_LOOP)
   (void)connection->api->try_write(connection, &says, 1, &written);
