@@ -260,7 +260,7 @@ Task<bool> Upkeep::ended(std::string id, const Session& session, peerstream::Exc
   messages::PeeringTerminateByIDRequest request;
   request.set_id(id);
   auto known = written(id);
-  for (;;) { // the other side does not say it again
+  for (;;) { // the other side may not say it again
     const auto outcome = co_await server_.propose(CommandType::PeeringTerminateById, request);
     if (outcome) co_return true;
     server_.host().log(SY_LOG_WARN, "a peering does not end why=" + outcome.error);
