@@ -158,7 +158,8 @@ sy_status Lane::take(std::uint32_t protocol, Connection& connection) {
     services_.shared.log.write(
         services_.plugin,
         SY_LOG_WARN,
-        "a certificate has too many names for a plugin in a process of its own remote=" +
+        "a certificate has too many names for a plugin in a process of its own: issue one with "
+        "fewer, or take isolation away remote=" +
             taken.passed.remote);
     connection.close(CloseReason::Limit); // no refusal: that is held against the plugin
     return SY_OK;
