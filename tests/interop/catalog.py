@@ -24,7 +24,7 @@ from callers import Callers
 from certificates import Authority, client_context
 from process import freeze
 from raft_nodes import until
-from server import command, configuration
+from server import BINARY, command, configuration
 from swap import VERSIONS
 
 sys.path.insert(0, str(pathlib.Path(__file__).with_name("dialogues")))
@@ -344,6 +344,27 @@ class Catalog(Clustered):
         until(lambda: to_other.call("KVS.Apply", pack(write("later", "x")))[0] == "", "another one leads")
         until(lambda: self.ask(old, "KVS.Get", {"Key": "later"}).get("Entries"), "it asks that one")
         until(lambda: self.ask(old, "Status.Leader", {}).decode() not in ("", old.at), "and names it")
+
+    def test_a_leader_whose_raft_is_in_a_swap_answers_nothing_that_is_overtaken(self):
+        members = self.cluster(3, catalog={"rpc_hold_timeout": "1s"})
+        old = self.leader_of(members)
+        others = [member for member in members if member is not old]
+        write = lambda value: pack({"Op": "set", "DirEnt": {"Key": "any", "Value": value}})  # noqa: E731
+        self.assertEqual(self.speaker(old).call("KVS.Apply", write("before"))[0], "")
+        for other in others:  # so it cannot hand the lead over
+            freeze(other.server.pid)
+        hangs = pathlib.Path(os.environ["INTEROP_RAFT_VERSIONS"], "raft_hangs.so")
+        swap = self.enterContext(subprocess.Popen([BINARY, "plugin", "swap", "raft", hangs, "--socket", old.server.socket], stdout=subprocess.DEVNULL))
+        self.addCleanup(swap.kill)
+        old.server.wait_for_line("plugin.raft: hangs")
+        for other in others:
+            os.kill(other.server.pid, signal.SIGCONT)
+        to_other = self.speaker(others[0])
+        until(lambda: self.ask(others[0], "Status.Leader", {}).decode() not in ("", old.at), "another one leads")
+        until(lambda: to_other.call("KVS.Apply", write("after"))[0] == "", "and writes")
+        error, answer = self.speaker(old).call("KVS.Get", pack({"Key": "any"}))
+        self.assertIn(error or answer["Entries"][0]["Value"], ("No cluster leader", b"after"))
+        self.assertGreater(self.ask(old, "KVS.Get", {"Key": "any", "AllowStale": True})["LastContact"], 0)
 
     def passed_to_a_frozen_leader(self, method, request, meanwhile=lambda follower: None):
         members = self.cluster(3)

@@ -37,6 +37,7 @@ public:
     const std::lock_guard lock{mutex_};
     leader_.here = leadership.role == SY_RAFT_LEADER;
     leader_.term = leadership.term;
+    in_doubt_ = false;
     leader_.address = view(leadership.address);
     if (!leader_.address.empty()) ever_ = true;
   }
@@ -67,6 +68,14 @@ public:
     return leads;
   }
 
+  /// ready(), and raft would tell of the end of that: while it is swapped, the others may elect one
+  /// of them and write.
+  [[nodiscard]] bool surely_ready() const {
+    if (!ready()) return false;
+    const std::lock_guard lock{mutex_};
+    return !in_doubt_;
+  }
+
   [[nodiscard]] Leader leader() const {
     const std::lock_guard lock{mutex_};
     return leader_;
@@ -79,7 +88,7 @@ public:
     {
       const std::lock_guard lock{mutex_};
       answer.known_leader = leader_.here || !leader_.address.empty();
-      if (leader_.here) return;
+      if (leader_.here && !in_doubt_) return;
     }
     const auto now = Clock::now();
     const auto status =
@@ -124,19 +133,27 @@ private:
       if (!leader_.here || now < sure_until_) return;
       term = leader_.term;
     }
-    static_cast<void>(raft_.state([&](const sy_raft_state& state) {
+    const auto status = raft_.state([&](const sy_raft_state& state) {
       const std::lock_guard lock{mutex_};
       sure_until_ = now + kTakenOnTrust;
+      in_doubt_ = false;
+      alone_ = state.server_count == 1;
+      heard_ = now - last_contact(state);
       const auto lost = state.role != SY_RAFT_LEADER || state.term != term;
       if (lost && leader_.here && leader_.term == term) leader_ = {false, {}, term};
-    }));
+    });
+    if (status == SY_OK) return;
+    const std::lock_guard lock{mutex_};
+    in_doubt_ = leader_.here && !alone_;
   }
 
   const RaftConsensus& raft_;
   mutable std::mutex mutex_;
   mutable Leader leader_;
   mutable Clock::time_point sure_until_;
-  mutable std::atomic<Clock::time_point> heard_{}; ///< a leader, as far as describe() has seen
+  mutable bool alone_ = false;    ///< the only server, when raft was last asked
+  mutable bool in_doubt_ = false; ///< told that it leads, by a raft that cannot be asked
+  mutable std::atomic<Clock::time_point> heard_{}; ///< a leader, when raft was last asked
   std::uint64_t caught_up_ = 0;
   bool closed_ = false;
   bool ever_ = false;

@@ -83,7 +83,7 @@ Router::Router(
 bool Router::is_here(const Terms& terms) const {
   if (!is_local(terms)) return false;
   return terms.own || (terms.read && terms.stale && leadership_.ever() && !is_blank_()) ||
-         leadership_.ready();
+         leadership_.surely_ready();
 }
 
 bool Router::is_local(const Terms& terms) const {
@@ -100,7 +100,7 @@ void Router::route(CallPointer call, Terms terms, Here here) {
     return;
   }
   again(std::move(call), std::move(terms), std::move(here));
-  if (leadership_.ready()) workers_.post([this] { resume(); }); // it has caught up meanwhile
+  if (leadership_.surely_ready()) workers_.post([this] { resume(); }); // since is_here() looked
 }
 
 std::string Router::other_leader() const {

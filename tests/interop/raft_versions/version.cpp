@@ -24,7 +24,8 @@ constexpr sy_plugin version() {
   };
 #endif
 #if defined(HANGS)
-  plugin.take_over = [](sy_instance*, const sy_state*, sy_error*) -> sy_status {
+  plugin.take_over = [](sy_instance* instance, const sy_state*, sy_error*) -> sy_status {
+    Plugin<Instance>::host_of(instance).log(SY_LOG_INFO, "hangs");
     for (;;)
       ::pause();
   };
