@@ -236,7 +236,8 @@ private:
   }
 
   sy_status drain(std::uint64_t deadline) {
-    on_each_lane([](ChildLane& lane) { lane.take_last(); });
+    const auto share = config_->limits.control_timeout / 4; // which is for all of this call
+    on_each_lane([share](ChildLane& lane) { lane.take_last(share); });
     instance_services_.draining = true;
     instance_services_.cancel_dials();
     return make("drain()", [&] {

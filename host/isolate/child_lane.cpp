@@ -11,6 +11,10 @@ namespace {
 /// Numbers of connections that begin here (dialled, adopted) are above those of the host.
 constexpr std::uint64_t kNumbersHere = std::uint64_t{1} << 47;
 
+/// For so long connections are taken in one turn of the loop, and one more: the host refills the
+/// channel, and those that a slow plugin has already would never be served.
+constexpr std::chrono::milliseconds kTurn{1};
+
 bool is_passed(std::uint64_t id) noexcept {
   return (id & kNumbersHere) == 0;
 }
@@ -38,16 +42,18 @@ void ChildLane::wait() {
   readable_.async_wait(Descriptor::wait_read, [this](boost::system::error_code error) {
     if (error) return; // the loop is going away, and this with it
     waiting_ = false;
-    take_all();
+    take_for(kTurn);
     wait();
   });
 }
 
-void ChildLane::take_all() {
+void ChildLane::take_for(Loop::Clock::duration limit) {
+  const auto until = Loop::Clock::now() + limit;
   // While the host has not been told of one, it would give that one to another process as well.
   while (code_ != nullptr && untold_.empty()) {
     if (untaken_) {
       take_announced();
+      if (Loop::Clock::now() >= until) return;
       continue;
     }
     auto received = channel_.receive();
@@ -62,8 +68,8 @@ void ChildLane::take_all() {
   }
 }
 
-void ChildLane::take_last() {
-  take_all();
+void ChildLane::take_last(Loop::Clock::duration limit) {
+  take_for(limit);
   takes_ = false;
   if (!untaken_) return;
   if (!std::holds_alternative<Taken>(untold_.front())) return take_announced();
@@ -106,7 +112,7 @@ void ChildLane::push() {
       readable_.async_wait(Descriptor::wait_write, [this](boost::system::error_code error) {
         if (error) return;
         push();
-        take_all();
+        take_for(kTurn);
         wait();
       });
       return;

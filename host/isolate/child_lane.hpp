@@ -23,9 +23,9 @@ public:
   /// Begins to take connections for `code`, which outlives the loop.
   void serve(const ServedCode& code);
 
-  /// Takes what is there now, and nothing after it: what the host has not been told of by then,
-  /// it gives to another generation.
-  void take_last();
+  /// Takes what is there, for about `limit` at most, and nothing after it: what the host has not
+  /// been told of by then, it gives to another generation.
+  void take_last(Loop::Clock::duration limit);
 
 private:
   using Descriptor = boost::asio::posix::basic_stream_descriptor<Loop::Executor>;
@@ -37,7 +37,7 @@ private:
   };
 
   void wait();
-  void take_all();
+  void take_for(Loop::Clock::duration limit);
   void take_announced();
   void tell(const Message& message);
   void push();

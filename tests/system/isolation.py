@@ -360,7 +360,8 @@ class Versions(VersionCase):
     """The plugin of swapped/ in a process of its own."""
 
     INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_fail_in_init", "swapped_hang_in_init", "swapped_shout_in_init", "swapped_unwell",
-                 "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve", "swapped_slow_to_begin", "swapped_backtrace")
+                 "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve", "swapped_slow_to_begin", "swapped_backtrace",
+                 "swapped_slow_in_serve")
 
     def write(self, host=(), limits=(), swap=(), **settings):
         settings = {"library": self.good, "isolation": "process", **settings}
@@ -410,6 +411,19 @@ class Versions(VersionCase):
         process.signal(signal.SIGCONT)
         self.assertEqual({wire.read_to_end(client) for client in clients}, {b"good\n"})
         process.stop()
+
+    def test_nor_does_what_waits_for_a_slow_plugin_keep_it_from_its_drain(self):
+        many = 200  # a minute of its time
+        self.write(host={"loops": 1}, limits={"connections_per_client": 2 * many}, swap={"window": "0s"}, library=self.directory / "swapped_slow_in_serve.so")
+        process = self.start()
+        clients = [self.enterContext(wire.dial(self.address)) for _ in range(many)]
+        for client in clients:
+            wire.send(client, bytes([SWAPPED]))
+        self.assertTrue(settles(lambda: self.plugin()["connections"] > many / 2))
+        self.ask("plugin", "swap", "swapped", self.good)
+        self.assertEqual({wire.read_to_end(client) for client in clients}, {b"slow_in_serve\n", b"good\n"})
+        process.stop()
+        self.assertNotIn("did not return", process.log)
 
     def test_a_line_that_it_prints_before_a_crash_is_in_the_log(self):
         self.write(library=self.directory / "swapped_crash_in_serve.so")

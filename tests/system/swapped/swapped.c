@@ -237,6 +237,8 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   const pid_t child = fork();
   if (child == 0) abort();
   (void)waitpid(child, NULL, 0);
+#elif defined(SLOW_IN_SERVE)
+  (void)poll(NULL, 0, 300);
 #elif defined(HANG_IN_SERVE)
   for (;;)
     pause();
