@@ -59,7 +59,9 @@ public:
 
   [[nodiscard]] IsolatedStanding standing() const override {
     const std::lock_guard lock{mutex_};
-    return standing_;
+    auto standing = standing_;
+    standing.silent = is_silent();
+    return standing;
   }
 
   void ask_for_health() override {
@@ -135,6 +137,9 @@ private:
           services->ended(services->posts);
         });
   }
+
+  /// Under the lock.
+  [[nodiscard]] bool is_silent() const { return health_due_ && *health_due_ <= Clock::now(); }
 
   const IsolationSurroundings around_; ///< a copy: one that is given up outlives who has made it
   const StagedPlugin plugin_;
@@ -286,8 +291,7 @@ OrRefusal<void> StandIn::last_health() const {
   };
   const std::lock_guard lock{mutex_};
   if (!standing_.serves) return failed(no_process());
-  if (health_due_ && *health_due_ <= Clock::now())
-    return failed("its process has not answered within " + duration_text(limit_));
+  if (is_silent()) return failed("its process has not answered within " + duration_text(limit_));
   if (health_.status != SY_OK) return failed(health_.text);
   return {};
 }
