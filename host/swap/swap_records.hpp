@@ -78,7 +78,7 @@ public:
   /// place of the plugin's library: an upgrade may have exchanged that.
   std::string taken_back(const PluginConfig& plugin, const HostConfig& host);
 
-  /// Notes the `version` that was taken back unasked; empty: the operator knows what serves.
+  /// Notes the `version` whose swap was taken back; empty: the operator knows what serves.
   /// Returns the note before. A plugin without a version to go back to has none.
   std::string exchange_undone(std::string_view plugin, std::string version);
 

@@ -486,8 +486,7 @@ void Swaps::Swap::end(const Refusal& why) {
       {"generation", generation_},
       {"version", version_},
       {"why", bad || verdict_.empty() ? why.text : verdict_}};
-  if (bad && judged_)
-    swaps_.around.records.exchange_undone(plugin_.name(), why.code == TakenBack ? "" : version_);
+  if (bad && judged_) swaps_.around.records.exchange_undone(plugin_.name(), version_);
   for (const auto& leaving : plugin_.leaving()) { // one that was given up does not depart
     if (leaving->generation() == generation_) swaps_.note_forced(plugin_, *leaving);
   }

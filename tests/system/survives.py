@@ -227,7 +227,12 @@ class Swapped(VersionCase):
             process.kill()
             return self.start()
 
-        for undo in (turn_bad, turn_bad_and_restart, die_in_the_window):
+        def another_operator_was_faster(process):
+            self.ask("plugin", "swap", "swapped", self.another("third.so"))
+            self.ask("plugin", "rollback", "swapped")
+            return process
+
+        for undo in (turn_bad, turn_bad_and_restart, die_in_the_window, another_operator_was_faster):
             with self.subTest(undo.__name__):
                 self.window = "0s"
                 self.write()
