@@ -4,6 +4,7 @@
 
 #include <boost/json/object.hpp>
 
+#include <cstdio>
 #include <filesystem>
 #include <system_error>
 
@@ -13,6 +14,7 @@ ExitCode reload(const Target& target, const ReloadOrder& order) {
   const auto as_json = target.output == Output::Json;
   const auto told = [as_json](const boost::json::object& line) {
     if (as_json) print(line);
+    std::fflush(stdout); // the next step takes its time
   };
   const auto show = [as_json](const boost::json::object& answer) {
     if (as_json) {

@@ -7,6 +7,7 @@
 #include <host/reload/overlap.hpp>
 #include <host/reload/reloads.hpp>
 #include <host/services/services.hpp>
+#include <host/swap/behind_others.hpp>
 #include <host/swap/candidate.hpp>
 #include <host/swap/departure.hpp>
 #include <host/swap/flip.hpp>
@@ -17,7 +18,6 @@
 #include <host/swap/trial.hpp>
 
 #include <boost/algorithm/string/join.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/json/array.hpp>
 
 #include <algorithm>
@@ -30,7 +30,6 @@
 namespace switchyard::host {
 
 namespace json = boost::json;
-namespace net = boost::asio;
 using Clock = std::chrono::steady_clock;
 
 namespace {
@@ -110,7 +109,7 @@ private:
   };
 
   void post_step() {
-    net::post(*reloads_.around.plugins.context, [self = shared_from_this()] { self->step(); });
+    behind_others(*reloads_.around.plugins.context, [self = shared_from_this()] { self->step(); });
   }
 
   void step();

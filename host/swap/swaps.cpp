@@ -3,6 +3,7 @@
 #include <host/plugin/verify.hpp>
 #include <host/services/services.hpp>
 #include <host/swap/admission.hpp>
+#include <host/swap/behind_others.hpp>
 #include <host/swap/canary.hpp>
 #include <host/swap/candidate.hpp>
 #include <host/swap/course.hpp>
@@ -17,7 +18,6 @@
 #include <host/swap/trial.hpp>
 #include <host/swap/users.hpp>
 
-#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/assert.hpp>
 
@@ -136,7 +136,7 @@ public:
   void be_rollback() noexcept { rollback_ = true; }
 
   void begin() {
-    net::post(*swaps_.around.context, [self = shared_from_this()] { self->step(); });
+    behind_others(*swaps_.around.context, [self = shared_from_this()] { self->step(); });
   }
 
   /// `why` of a refusal, or of the wish to take it back.
