@@ -110,8 +110,11 @@ ExitCode with_lines(
       [&](const auto& socket, const auto& what) {
         // One that answers nothing would begin none of it, and be waited for all the same.
         auto heard = ask(socket, {{"command", "plugin.list"}});
-        if (!heard && heard.error().kind == ControlFailure::Kind::Silent)
-          heard.error().text = "the server at " + socket + " does not answer: nothing was begun";
+        if (!heard && heard.error().kind == ControlFailure::Kind::Silent) {
+          heard = ControlFailure{
+              ControlFailure::Kind::Silent,
+              "the server at " + socket + " does not answer: nothing was begun"};
+        }
         const bool hears = heard || heard.error().kind == ControlFailure::Kind::Refused;
         return hears ? follow(socket, what, told, kLongestStep) : std::move(heard);
       },
