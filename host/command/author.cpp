@@ -8,8 +8,10 @@
 #include <boost/json/value.hpp>
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <iostream>
 #include <string>
+#include <string_view>
 
 namespace switchyard::host {
 namespace {
@@ -67,6 +69,19 @@ void add_json(CLI::App& command, Output& output) {
       "Print JSON for machines, an object a line; the last is the answer");
 }
 
+Output output_asked_for(int argc, char** argv) {
+  const std::vector<std::string_view> words(argv, argv + argc);
+  const auto options_end = std::ranges::find(words, "--");
+  const bool asked = std::find(words.begin(), options_end, "--json") != options_end;
+  return asked ? Output::Json : Output::Text;
+}
+
+ExitCode report(Output output, const CLI::App& app, const CLI::ParseError& error) {
+  if (output == Output::Json && error.get_exit_code() != 0)
+    return report(output, kUsage, error.what());
+  return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
+}
+
 void add_author_commands(
     CLI::App& parent, AuthorOrder& order, std::function<ExitCode()>& carry_out) {
   auto* project =
@@ -102,7 +117,7 @@ int run_author_command_line(int argc, char** argv) {
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
-    return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
+    return report(output_asked_for(argc, argv), app, error);
   }
   return once_written(carry_out());
 }

@@ -41,6 +41,12 @@ struct AuthorOrder {
 /// Gives `command` the flag --json; `output` outlives the parsing.
 void add_json(CLI::App& command, Output& output);
 
+/// Of a command line that may not have been parsed as far as its --json.
+[[nodiscard]] Output output_asked_for(int argc, char** argv);
+
+/// Says what is wrong with a command line, or gives the help that it has asked for.
+[[nodiscard]] ExitCode report(Output output, const CLI::App& app, const CLI::ParseError& error);
+
 /// Adds the commands of an author to `parent`. Whichever is named puts what it does into
 /// `carry_out`; both outlive the parsing.
 void add_author_commands(

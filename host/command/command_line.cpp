@@ -14,7 +14,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <functional>
-#include <iostream>
 #include <string>
 
 namespace switchyard::host {
@@ -492,9 +491,9 @@ bool has_token(std::string_view word) {
 }
 
 /// Other errors would say it again, and with it a secret, to whatever collects them.
-int refuse_token() {
+int refuse_token(Output output) {
   return report(
-      Output::Text,
+      output,
       kUsage,
       "a token is taken only so: switchyard peering establish [OPTIONS] PEER [TOKEN]");
 }
@@ -508,23 +507,24 @@ int run_command_line(int argc, char** argv) {
   add_commands(app, order);
   app.footer(kEpilogue); // after the commands, which would inherit it
   const auto tokens = std::count_if(argv, argv + argc, has_token);
+  const auto output = output_asked_for(argc, argv);
   try {
     app.parse(argc, argv);
   } catch (const CLI::RequiredError& error) {
-    if (tokens > 0) return refuse_token();
+    if (tokens > 0) return refuse_token(output);
     const CLI::App* last = &app;
     while (!last->get_subcommands().empty())
       last = last->get_subcommands().front();
     const auto unknown = app.remaining(true);
     if (unknown.empty() || last->get_require_subcommand_min() == 0)
-      return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
-    return report(Output::Text, kUsage, "no such command: " + unknown.front() + "; see --help");
+      return report(output, app, error);
+    return report(output, kUsage, "no such command: " + unknown.front() + "; see --help");
   } catch (const CLI::ParseError& error) {
-    if (tokens > 0 && error.get_exit_code() != 0) return refuse_token();
-    return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
+    if (tokens > 0 && error.get_exit_code() != 0) return refuse_token(output);
+    return report(output, app, error);
   }
   if (app.got_subcommand("peering") && tokens > (has_token(order.peering.token) ? 1 : 0))
-    return refuse_token();
+    return refuse_token(output);
   return once_written(order.carry_out());
 }
 

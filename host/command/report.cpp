@@ -3,6 +3,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <boost/nowide/utf/convert.hpp>
 
 #include <cerrno>
 #include <cstdio>
@@ -18,7 +19,9 @@ void print(const std::string& text) {
 }
 
 void print(const json::object& value) {
-  print(json::serialize(value) + "\n");
+  const auto text = json::serialize(value) + "\n";
+  // Paths are any bytes, JSON is UTF-8: U+FFFD stands for what is not.
+  print(boost::nowide::utf::convert_string<char>(text.data(), text.data() + text.size()));
 }
 
 ExitCode report(Output output, ExitCode code, const std::string& sentence) {

@@ -57,6 +57,13 @@ class Usage(CommandLine):
         for word in ("serve", "check", "status", "plugin", "cert", "proxy", "version", "Examples:", "Exit codes:"):
             self.assertIn(word, done.stdout)
 
+    def test_who_asks_for_json_gets_it_whatever_is_wrong(self):
+        for words in (("plugin", "why"), ("plugin", "swap", "x", "--canary", "0"), ("nonsense",), ("plugin", "hash", b"/\xff")):
+            with self.subTest(words):
+                done = self.run_command(*words, "--json")
+                self.assertEqual((done.returncode != DONE, done.stderr), (True, ""))
+                self.assertTrue(json.loads(done.stdout)["error"])
+
     def test_a_word_that_is_no_command_is_named(self):
         for words, unknown in (("statsu",), "statsu"), (("cluster", "peer"), "peer"):
             self.expect(USAGE, "", f"switchyard: no such command: {unknown}; see --help\n", *words)
