@@ -52,6 +52,9 @@ constexpr std::chrono::seconds kPostponed{1};
 /// What ending may take beyond its limits, before the supervisor is to think that it hangs.
 constexpr std::chrono::seconds kStopMargin{10};
 
+/// Of each generation: drain(), abort_all(), stop() and destroy().
+constexpr int kCallsToEnd = 4;
+
 bool flag(const json::object& request, std::string_view key) {
   const auto* value = request.if_contains(key);
   return value != nullptr && *value == true;
@@ -383,7 +386,9 @@ private:
 
   void drain(int signal) {
     log_->info("stopping signal={}", signal);
-    const auto longest = config_.limits.drain_timeout + 2 * config_.limits.control_timeout;
+    auto longest = config_.limits.drain_timeout + 2 * config_.limits.control_timeout;
+    for (const auto& plugin : server_.plugins().plugins()) // they are called one after the other
+      plugin->each([&](Instance&) { longest += kCallsToEnd * config_.limits.control_timeout; });
     const auto time = std::chrono::duration_cast<std::chrono::microseconds>(longest + kStopMargin);
     tell_supervisor("STOPPING=1\nEXTEND_TIMEOUT_USEC=" + std::to_string(time.count()));
     reloads_->end();

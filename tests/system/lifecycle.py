@@ -130,7 +130,7 @@ class Supervisor(unittest.TestCase):
                 self.assertRegex(told.recv(99), b"RELOADING=1")
                 self.assertEqual(told.recv(99), b"READY=1")
                 server.signal(signal.SIGTERM)
-                self.assertRegex(told.recv(99), rb"^STOPPING=1\nEXTEND_TIMEOUT_USEC=\d{8}$")
+                self.assertRegex(told.recv(99), rb"^STOPPING=1\nEXTEND_TIMEOUT_USEC=\d{8,9}$")
 
 
 class Checks(unittest.TestCase):
