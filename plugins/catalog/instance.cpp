@@ -86,6 +86,7 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
 }
 
 void Instance::quiesce(const StateSink& sink) {
+  health(); // what is damaged may not be opened again, by either version
   prove_room(server_.config().data_dir);
   archives_.close();
   streams_.end();
