@@ -12,6 +12,7 @@ constexpr std::string_view kTables =
     "peerings peering-secrets connect-ca-builtin config-entries nodes services checks";
 
 constexpr std::chrono::milliseconds kUnreadPause{100};
+constexpr std::chrono::milliseconds kFirstLookLimit{200}; // it counts as the pause of a swap
 
 } // namespace
 
@@ -29,6 +30,8 @@ void Instance::activate() {
   upkeep_.begin();
   if (!observer_) observer_.emplace(server_.host(), "peering", kTables, *this);
   look_soon();
+  // From the flip on its certificate is asked for, and without it peers are shown the host's.
+  static_cast<void>(worker_has_come_round().wait_for(kFirstLookLimit));
 }
 
 void Instance::changed(std::uint64_t, bool leads) {
@@ -66,12 +69,18 @@ void Instance::leave() {
   server_.worker().post([this] { upkeep_.leave(); });
 }
 
+/// Ready once all that was posted before has run, or never will.
+std::future<void> Instance::worker_has_come_round() {
+  const auto come = std::make_shared<std::promise<void>>();
+  auto future = come->get_future();
+  server_.worker().post([come] { come->set_value(); });
+  return future;
+}
+
 void Instance::stop() {
   leave();
   // Or a look that is still before that would begin what nobody waits for.
-  const auto left = std::make_shared<std::promise<void>>();
-  const auto has_left = left->get_future();
-  if (server_.worker().post([left] { left->set_value(); })) has_left.wait();
+  worker_has_come_round().wait();
   services_.clear();
   server_.background().wait();
   server_.worker().end();

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <future>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,7 @@ private:
   void look_soon();
   void look_again_if_unread();
   void leave();
+  [[nodiscard]] std::future<void> worker_has_come_round();
 
   Server server_;
   Sessions sessions_;
