@@ -87,6 +87,10 @@ TlsContexts::Listeners listener_tls(const Config& config, const RouteTable& rout
   return listeners;
 }
 
+bool dials_tls(const Config& config) {
+  return config.tls && config.tls->verify_outgoing;
+}
+
 /// `prepared` with the certificates of `config` for these routes; else a sentence.
 boost::system::result<Server::Prepared, std::string> with_tls(
     Server::Prepared prepared,
@@ -201,6 +205,31 @@ std::vector<std::string> Server::start() {
   return {};
 }
 
+void Server::judge_certificate(
+    const Config& next,
+    const TlsContexts& tls,
+    std::vector<std::string>& problems,
+    std::vector<std::string>& warnings) const {
+  for (const auto& [name, plugin] : server_names_.all()) { // it could not start again
+    if (!tls.covers(name) || std::ranges::count(next.plugins, plugin, &PluginConfig::name) == 0)
+      continue;
+    problems.push_back(
+        next.at(next.tls->place) + ": tls.certificate: is one for " + name + ", a name of plugin " +
+        plugin + ": leave that name to one of the two");
+  }
+  const auto now = std::time(nullptr);
+  if (!tls.outdated(now).empty()) {
+    // One that is outdated already is not to keep anybody from changing something else.
+    auto& where = in_use_.tls->outdated(now).empty() ? problems : warnings;
+    where.push_back(next.at(next.tls->place) + ": " + tls.outdated(now));
+  }
+  if (const auto untrusted = tls.untrusted(now); !untrusted.empty()) {
+    // It would cut a server off from its cluster, and only when a connection is next made.
+    auto& where = dials_tls(config_) && in_use_.tls->untrusted(now).empty() ? problems : warnings;
+    where.push_back(next.at(next.tls->place) + ": " + untrusted);
+  }
+}
+
 std::vector<std::string> Server::judge(
     const Config& next, const RouteTable& routes, std::vector<std::string>& warnings) const {
   auto problems = Listening::judge(next, in_use_.listening, inherited_);
@@ -211,27 +240,8 @@ std::vector<std::string> Server::judge(
     problems.push_back(made.error());
     return problems;
   }
-  for (const auto& [name, plugin] : server_names_.all()) { // it could not start again
-    if (!made->tls->covers(name) ||
-        std::ranges::count(next.plugins, plugin, &PluginConfig::name) == 0)
-      continue;
-    problems.push_back(
-        next.at(next.tls->place) + ": tls.certificate: is one for " + name + ", a name of plugin " +
-        plugin + ": leave that name to one of the two");
-  }
-  const auto now = std::time(nullptr);
-  if (!made->tls->outdated(now).empty()) {
-    // One that is outdated already is not to keep anybody from changing something else.
-    auto& where = in_use_.tls->outdated(now).empty() ? problems : warnings;
-    where.push_back(next.at(next.tls->place) + ": " + made->tls->outdated(now));
-  }
-  const auto dials_tls = [](const Config& of) { return of.tls && of.tls->verify_outgoing; };
+  judge_certificate(next, *made->tls, problems, warnings);
   const auto verifies = [](const Config& of) { return of.tls && of.tls->verify_incoming; };
-  if (const auto untrusted = made->tls->untrusted(now); !untrusted.empty()) {
-    // It would cut a server off from its cluster, and only when a connection is next made.
-    auto& where = dials_tls(config_) && in_use_.tls->untrusted(now).empty() ? problems : warnings;
-    where.push_back(next.at(next.tls->place) + ": " + untrusted);
-  }
   for (const auto& name : in_use_.tls->names()) {
     if (made->tls->covers(name)) continue;
     warnings.push_back(
@@ -275,6 +285,8 @@ Server::prepare(const Config& next, const RouteTable& routes) const {
   std::vector<std::string> problems;
   if (!listening) problems = listening.error();
   if (!prepared) problems.push_back(prepared.error());
+  std::vector<std::string> told; // by judge(), but the files may be others, and plugins have come
+  if (prepared && in_use_.tls) judge_certificate(next, *prepared->tls, problems, told);
   if (!problems.empty()) return problems;
   prepared->listening = *std::move(listening);
   return *std::move(prepared);

@@ -136,6 +136,13 @@ public:
   [[nodiscard]] std::string metrics() const;
 
 private:
+  /// Of `tls`, which was read for `next`, against the one in use and the names of plugins.
+  void judge_certificate(
+      const Config& next,
+      const TlsContexts& tls,
+      std::vector<std::string>& problems,
+      std::vector<std::string>& warnings) const;
+
   [[nodiscard]] boost::json::object described(const Generations& plugin) const;
   void start_accepting(LoopStages& loop, const Listening& listening);
   void serve_what_has_spoken();

@@ -48,6 +48,12 @@ class ServerNames(unittest.TestCase):
         said = command("reload", "--socket", self.server.socket, expected=1)
         self.assertIn(f"tls.certificate: is one for {NAME}, a name of plugin named", said)
 
+    def test_nor_by_one_that_comes_with_the_plugin(self):
+        self.server.file.write_text(configuration(self.server.file.parent, tls=self.settings["tls"]))
+        command("reload", "--socket", self.server.socket)
+        self.server.wait_for_line("plugin.named: unloaded")
+        self.test_are_not_taken_by_a_new_certificate_of_the_host()
+
 
 if __name__ == "__main__":
     unittest.main()
