@@ -386,7 +386,7 @@ OrRefusal<void> Instance::probe() {
        .platform = s.verified->platform,
        .config = s.settings(),
        .config_place = s.place()},
-      s.around.config.limits.probe_timeout);
+      (s.coming ? *s.coming : s.around.config).limits.probe_timeout);
   if (!probed) {
     s.file.reset();
     return s.failed(probed.error());

@@ -320,7 +320,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   const auto joins = known == nullptr;
   if (joins) {
     known = &plugins().join(wanted);
-  } else if (const auto refusal = reloads_.around.swaps.not_now(wanted.name)) {
+  } else if (const auto refusal = reloads_.around.swaps.not_now(wanted.name, next_.swap)) {
     return at(wanted, *refusal);
   }
   auto& generation = joins ? known->serving() : known->prepare({.config = settled(wanted)});
@@ -353,7 +353,8 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
     return failed->second;
   const auto* serving = known.serving().manifest();
   if (serving != nullptr && serving->exclusive) return "plugin swap takes it, or a restart";
-  if (const auto refusal = reloads_.around.swaps.not_now(wanted.name)) return refusal->text;
+  if (const auto refusal = reloads_.around.swaps.not_now(wanted.name, next_.swap))
+    return refusal->text;
   const auto refusal = refusal_of_file(wanted);
   // That program may be of a later version than this process, as the file is.
   return refusal.empty() ? refusal

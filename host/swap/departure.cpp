@@ -100,7 +100,7 @@ private:
   }
 
   Instance& generation_;
-  const Limits& limits_;
+  const Limits limits_; ///< as at its begin
   const std::weak_ptr<const void> wanted_;
   const std::function<void()> gone_;
   net::steady_timer deadline_;

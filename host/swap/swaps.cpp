@@ -91,9 +91,11 @@ struct Swaps::State {
   std::shared_ptr<const int> wanted = std::make_shared<const int>(0); ///< null: the server ends
 
   [[nodiscard]] SwapStanding standing(const Generations& plugin) const;
-  [[nodiscard]] std::optional<Refusal> not_now(const Generations& plugin) const;
+  [[nodiscard]] std::optional<Refusal>
+  not_now(const Generations& plugin, const SwapConfig& limits) const;
   [[nodiscard]] std::vector<SwapStanding> related(const Generations& plugin) const;
-  [[nodiscard]] std::optional<Refusal> no_restart_now(const Generations& provider) const;
+  [[nodiscard]] std::optional<Refusal>
+  no_restart_now(const Generations& provider, const SwapConfig& limits) const;
   [[nodiscard]] std::optional<Refusal> no_swap_now(const Generations& plugin) const;
   std::shared_ptr<Swap> begin(
       Generations& plugin,
@@ -215,7 +217,7 @@ OrRefusal<void> Swaps::Swap::perform() {
   case SwapPhase::Plan: {
     if (!failed_) { // only now is it known what the new one uses and provides
       if (auto busy = busy_relative(plugin_.name(), swaps_.related(plugin_))) return *busy;
-      if (auto refusal = swaps_.no_restart_now(plugin_)) return *refusal;
+      if (auto refusal = swaps_.no_restart_now(plugin_, swaps_.around.config.swap)) return *refusal;
     }
     exclusive_ = HandOver::needed(plugin_);
     return may_follow(swaps_.around, plugin_, canary_.has_value());
@@ -522,11 +524,11 @@ SwapStanding Swaps::State::standing(const Generations& plugin) const {
   return standing;
 }
 
-std::optional<Refusal> Swaps::State::not_now(const Generations& plugin) const {
+std::optional<Refusal>
+Swaps::State::not_now(const Generations& plugin, const SwapConfig& limits) const {
   if (!wanted) return refuse(ServerEnds, plugin.name(), {});
-  if (auto refusal = host::not_now(standing(plugin), related(plugin), around.config.swap))
-    return refusal;
-  return no_restart_now(plugin);
+  if (auto refusal = host::not_now(standing(plugin), related(plugin), limits)) return refusal;
+  return no_restart_now(plugin, limits);
 }
 
 std::vector<SwapStanding> Swaps::State::related(const Generations& plugin) const {
@@ -537,14 +539,15 @@ std::vector<SwapStanding> Swaps::State::related(const Generations& plugin) const
 }
 
 /// What keeps a user from being swapped that would be restarted, at first or second hand.
-std::optional<Refusal> Swaps::State::no_restart_now(const Generations& provider) const {
+std::optional<Refusal>
+Swaps::State::no_restart_now(const Generations& provider, const SwapConfig& limits) const {
   std::vector<const Generations*> restarted{&provider};
   for (std::size_t at = 0; at < restarted.size(); ++at) {
     const auto* next = at == 0 ? provider.candidate() : nullptr; // it may provide more
     for (const auto& user : users_of(*restarted[at], around.plugins, OnSwap::Restart, next)) {
       if (std::ranges::find(restarted, user.plugin) != restarted.end()) continue;
       restarted.push_back(user.plugin);
-      if (const auto refusal = host::not_now(standing(*user.plugin), {}, around.config.swap))
+      if (const auto refusal = host::not_now(standing(*user.plugin), {}, limits))
         return refuse(NotRestartable, provider.name(), {refusal->text});
     }
   }
@@ -553,7 +556,7 @@ std::optional<Refusal> Swaps::State::no_restart_now(const Generations& provider)
 
 /// Unlike a reload, a swap is undone when a loop does not follow, and its code could never leave.
 std::optional<Refusal> Swaps::State::no_swap_now(const Generations& plugin) const {
-  if (auto refusal = not_now(plugin)) return refusal;
+  if (auto refusal = not_now(plugin, around.config.swap)) return refusal;
   if (const auto stuck = around.stuck_loop()) return refuse(SwapStuckLoop, plugin.name(), {*stuck});
   return std::nullopt;
 }
@@ -717,9 +720,9 @@ json::object Swaps::last(std::string_view name) const {
   return ended == state_->outcomes.end() ? json::object{} : ended->second;
 }
 
-std::optional<Refusal> Swaps::not_now(std::string_view name) const {
+std::optional<Refusal> Swaps::not_now(std::string_view name, const SwapConfig& limits) const {
   const auto* plugin = state_->around.plugins.find(name);
-  return plugin == nullptr ? std::nullopt : state_->not_now(*plugin);
+  return plugin == nullptr ? std::nullopt : state_->not_now(*plugin, limits);
 }
 
 std::optional<std::string> Swaps::open() const {

@@ -49,8 +49,9 @@ public:
 
   // For a transaction of another kind over the same plugins:
 
-  /// Why plugin `name` cannot be replaced now.
-  [[nodiscard]] std::optional<Refusal> not_now(std::string_view name) const;
+  /// Why plugin `name` cannot be replaced now, under `limits`.
+  [[nodiscard]] std::optional<Refusal>
+  not_now(std::string_view name, const SwapConfig& limits) const;
 
   /// A sentence while a swap is under way or in its window.
   [[nodiscard]] std::optional<std::string> open() const;
