@@ -164,6 +164,7 @@ private:
   PluginDifference plugins_;
   std::vector<Fresh> fresh_;
   std::vector<const Fresh*> changed_; ///< those that have changed hands, in this order
+  const Fresh* refused_ = nullptr;    ///< that could not, before any has let go
   std::vector<std::string> warnings_;
   std::vector<std::string> named_; ///< plugins of which the file names, now, what was swapped in
   std::map<std::string, std::string> staying_; ///< plugins whose other bytes have failed, and why
@@ -194,7 +195,8 @@ void Reloads::Reload::step() {
 bool Reloads::Reload::begin_anew_without_the_unasked(const Step& failed, const std::string& why) {
   auto staying = staying_;
   for (const auto& fresh : fresh_) {
-    const bool suspect = failed.phase == "planned" || failed.plugin == fresh.name();
+    const bool suspect =
+        failed.phase == "planned" || failed.plugin == fresh.name() || &fresh == refused_;
     if (fresh.tried && suspect)
       staying.emplace(
           fresh.name(), failed.phase == "planned" ? why : why + std::string{kNextStartTakesIt});
@@ -501,6 +503,7 @@ Reloads::Reload::Fault Reloads::Reload::change_hands() {
     } else if (fresh.generation->origin().arrival == Arrival::Newcomer) {
       newcomers.push_back(&fresh);
     } else if (auto fault = promote(fresh)) {
+      refused_ = &fresh;
       return fault;
     }
   }

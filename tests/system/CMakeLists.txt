@@ -87,7 +87,7 @@ string(JSON manifest SET "${manifest}" state "{\"version\": 1}")
 file(CONFIGURE OUTPUT ${swapped}/answerer.json CONTENT "${manifest}" @ONLY)
 list(APPEND versions answerer)
 switchyard_versions(answerer answerer ${swapped}/answerer.json exclusive crash_in_init needs_provider)
-switchyard_versions(answerer answerer answerer/manifest.json hangs drops)
+switchyard_versions(answerer answerer answerer/manifest.json hangs drops without_call)
 switchyard_versions(exclusive exclusive exclusive/manifest.json good opens_in_check fail_in_start fail_in_quiesce hang_in_quiesce fail_in_take_over
   hang_in_take_over slow_in_take_over unwell unwell_for_good hang_in_health never_goes_on closes)
 target_compile_definitions(exclusive_unwell_for_good PRIVATE UNWELL FAIL_IN_QUIESCE)

@@ -208,6 +208,17 @@ class Follows(Reload):
             self.assertRegex(said, f"but plugin swapped stays, although its file is another now: .*{why}")
             self.assertEqual(self.says(server.address), b"good\n")
 
+    def test_nor_one_that_fails_in_the_flip(self):
+        install(version("answerer"), "answers.so")
+        server = self.start(plugins={**NETRPC, "answerer": {"library": directory / "answers.so"}})
+        install(version("answerer_without_call"), "answers.so")
+        self.write(server, limits={"handshake_timeout": "6s"})
+        said = command("reload", "--socket", server.socket)
+        self.assertRegex(said, "limits.handshake_timeout")
+        self.assertRegex(said, "but plugin answerer stays, although its file is another now: .*what it registers is not taken")
+        with wire.dial(server.address) as connection:
+            wire.call(connection, wire.request(1, "Answer.Now"), wire.response(1, "Answer.Now"), bytes([wire.RPC]))
+
     def test_another_route(self):
         server = self.start()
         moved = "\n[[plugin.netrpc.route]]\nprotocol = \"netrpc.single\"\ntag = 99\n"

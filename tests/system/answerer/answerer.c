@@ -73,13 +73,17 @@ add(const sy_host* host,
     sy_string method,
     void (*call)(void*, sy_netrpc_call*, sy_bytes),
     sy_error* error) {
+  (void)call;
   const sy_journal* journal = host->service(host, SY_JOURNAL);
   const sy_netrpc_endpoint endpoint = {
-      .struct_size = sizeof endpoint,
-      .flags = 0,
-      .context = self,
-      .call = call,
-      .cancel = &answer_soon};
+    .struct_size = sizeof endpoint,
+    .flags = 0,
+    .context = self,
+#if !defined(WITHOUT_CALL) /* which netrpc refuses, and only in the flip */
+    .call = call,
+#endif
+    .cancel = &answer_soon
+  };
   return journal->add(
       host,
       SY_NETRPC_ENDPOINTS,
