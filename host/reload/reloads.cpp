@@ -118,7 +118,7 @@ private:
   Fault settle_swapped();
   Fault verify(const PluginConfig& wanted, bool changed);
   std::string why_it_stays(const Generations& known, const PluginConfig& wanted);
-  [[nodiscard]] bool only_keys_differ(const Generations& known, const PluginConfig& wanted) const;
+  [[nodiscard]] bool runs_as_it_does(const Generations& known, const PluginConfig& wanted) const;
   [[nodiscard]] PluginConfig settled(PluginConfig wanted) const;
   [[nodiscard]] std::string why_untrusted(const PluginConfig& wanted) const;
   [[nodiscard]] std::string refusal_of_file(const PluginConfig& wanted) const;
@@ -290,7 +290,7 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
 
 Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool changed) {
   auto* known = plugins().find(wanted.name);
-  if (changed && known != nullptr && only_keys_differ(*known, wanted)) {
+  if (changed && known != nullptr && runs_as_it_does(*known, wanted)) {
     const auto why = why_untrusted(wanted);
     if (why.empty()) return std::nullopt;
     return next_.at(wanted.place) + ": " + why;
@@ -363,10 +363,15 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
                          : refusal + "; \"switchyard check\" tells whether a restart would take it";
 }
 
-/// Then it needs no new generation, of which exclusive plugins could not all have one.
-bool Reloads::Reload::only_keys_differ(const Generations& known, const PluginConfig& wanted) const {
+/// Its table has other keys, or names what was swapped in. Then it needs no new generation, of
+/// which exclusive plugins could not all have one.
+bool Reloads::Reload::runs_as_it_does(const Generations& known, const PluginConfig& wanted) const {
   auto now = *std::ranges::find(config().plugins, wanted.name, &PluginConfig::name);
   now.trusted_keys = wanted.trusted_keys;
+  if (std::ranges::find(named_, wanted.name) != named_.end()) {
+    now.library = wanted.library;
+    now.sha256 = wanted.sha256;
+  }
   const auto& serving = known.serving();
   return now == wanted && serving.state() == PluginState::Serving &&
          sha256_of(source_of(next_.host, wanted)) == serving.sha256();

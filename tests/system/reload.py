@@ -439,6 +439,20 @@ class Together(Reload):
         self.write(server, plugins={"second": second})
         self.assertEqual(self.reload(server), {("plugin", "first"): "removed", ("plugin", "second"): "changed"})
 
+    def test_but_the_file_may_name_at_once_what_was_swapped_in(self):
+        plugins = {name: self.counter(name, f"named_{name}") for name in ("good", "other")}
+        server = self.start(plugins=plugins, swap={"pause": "10s", "window": "0s"})
+        for name, plugin in plugins.items():
+            install(plugin["library"], f"next_{name}.so")
+            plugin["library"] = version(f"next_{name}")
+            with plugin["library"].open("ab") as end:
+                end.write(b"next")
+            command("plugin", "swap", name, plugin["library"], "--socket", server.socket)
+        self.write(server, plugins=plugins)
+        self.reload(server)
+        self.assertEqual([each["generation"] for each in self.plugins(server).values()], [2, 2])
+        self.assertEqual(self.reload(server), {})
+
 
 class Refuses(Reload):
     """Whatever is wrong: nothing has changed afterwards."""
