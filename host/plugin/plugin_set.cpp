@@ -348,7 +348,13 @@ OrRefusal<PluginSet::Succession> PluginSet::fits(const Config& next) const {
       return problem.refusal;
   }
   const auto planned = start_order(next, manifests, out);
-  if (!planned.problems.empty()) return planned.problems.front().refusal;
+  // Nor is a user that has lost its provider, while nothing of it changes.
+  const auto in_use = s.manifests_in_use();
+  const auto known = start_order(s.config, in_use, std::vector<bool>(in_use.size())).problems;
+  for (const auto& problem : planned.problems) {
+    if (plugins[problem.plugin]->candidate() != nullptr || added(known, {problem}) != nullptr)
+      return problem.refusal;
+  }
   for (const auto at : planned.start)
     succession.order.push_back(plugins[at]);
   return succession;

@@ -162,7 +162,7 @@ private:
   Config next_;
   std::vector<Change> changes_;
   PluginDifference plugins_;
-  std::vector<Fresh> fresh_;
+  std::vector<Fresh> fresh_;          ///< from the plan on, providers before consumers
   std::vector<const Fresh*> changed_; ///< those that have changed hands, in this order
   const Fresh* refused_ = nullptr;    ///< that could not, before any has let go
   std::vector<std::string> warnings_;
@@ -399,6 +399,9 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
   auto planned = plugins().fits(next_);
   if (!planned) return describe(next_.file, {0, {}, planned.error().text});
   routes_ = std::move(planned->routes);
+  std::ranges::sort(fresh_, {}, [&](const Fresh& fresh) {
+    return std::ranges::find(planned->order, fresh.plugin);
+  });
   const auto problems = reloads_.around.judge(next_, routes_, warnings_);
   if (!problems.empty()) return joined(problems);
   const auto told = doubts(config());
@@ -427,12 +430,8 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
                       }});
   }
   if (dry_run_) return std::nullopt;
-  for (const auto* plugin : planned->order) {
-    const auto fresh =
-        std::ranges::find_if(fresh_, [&](const Fresh& one) { return one.plugin == plugin; });
-    if (fresh == fresh_.end()) continue;
-    steps_.push_back({"healthy", fresh->name(), [this, &one = *fresh] { return bring_up(one); }});
-  }
+  for (auto& fresh : fresh_)
+    steps_.push_back({"healthy", fresh.name(), [this, &fresh] { return bring_up(fresh); }});
   steps_.push_back({"flipped", "", [this] { return flip(); }});
   return std::nullopt;
 }

@@ -163,6 +163,27 @@ TEST_F(Reloading, DrainsANewPluginThatIsCalledWhenItFails) {
   }
 }
 
+TEST_F(Reloading, ThatFailsStopsConsumersBeforeTheirProviders) {
+  start({{"one", "one"}});
+  write({{"one", "one"}, {"alarm", "alarm_well"}, {"clock", "clock"}});
+  cannot_bind = "the port is taken";
+  EXPECT_EQ(reload(), cannot_bind);
+  auto unloaded = yard.log();
+  std::erase_if(unloaded, [](const auto& line) { return line.find(" unloaded") == line.npos; });
+  EXPECT_THAT(unloaded, ElementsAre(HasSubstr("alarm"), HasSubstr("clock")));
+}
+
+TEST_F(Reloading, IsNotKeptBackByAUserThatHasLostItsProvider) {
+  start({{"clock", "clock"}, {"alarm", "alarm_well"}});
+  plugin("clock").serving().fail(refuse(RefusalCode::NotReloaded, "clock", {"it is lost"}));
+  set->reroute();
+  EXPECT_EQ(reload(), "");
+  EXPECT_THAT(said, Contains(HasSubstr("plugin clock does not serve")));
+
+  write({{"clock", "clock"}, {"alarm", "alarm_well", Pin::Yes}}); // which could not start
+  EXPECT_THAT(reload(), HasSubstr("requires test.clock/1"));
+}
+
 TEST_F(Reloading, WarnsOfWhatANewVersionLacks) {
   start({{"a", "tag_64"}});
   write({{"a", "tag_64_too"}, {"b", "clock"}});
