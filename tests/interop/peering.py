@@ -8,6 +8,7 @@ import json
 import select
 import signal
 import socket
+import ssl
 import threading
 import time
 import unittest
@@ -324,6 +325,18 @@ class Tls(Peered):
         self.assertIn("TLS handshake", raised.exception.details())
         for cluster in here, there:
             self.assertNotIn("PRIVATE KEY", cluster.members[0].server.log)
+
+    def test_no_handshake_of_a_peer_fails_in_a_swap(self):
+        here, there = self.clusters(tls=True)
+        token = json.loads(base64.b64decode(self.establish(here, there)))
+        context = ssl.create_default_context(cadata=token["CA"][0])
+        (member,) = here.members
+        ip, port = member.external.split(":")
+        callers = Callers(lambda: wire.handshake(wire.dial((ip, int(port))), context, None, token["ServerName"]).close(), threads=2)
+        for _ in range(20):
+            command("plugin", "swap", "peering", "--socket", member.server.socket)
+        self.assertEqual(callers.end(), [])
+        self.assertGreater(callers.calls, 0)
 
 
 class Failures(Peered):
