@@ -165,6 +165,18 @@ class Serving(unittest.TestCase):
             echo(server.address, STREAM)
             counted(4)
 
+    def test_also_more_than_its_channel_holds_when_it_stops(self):
+        plugins = {"swapped": {"library": VERSIONS / "swapped_counts_much.so", "isolation": "process"}}
+        with Server(plugins=plugins, limits=PATIENT, swap={"window": "0s"}) as server:
+            for _ in range(3):
+                with wire.dial(server.address) as connection:
+                    wire.send(connection, bytes([SWAPPED]))
+                    wire.read_to_end(connection)
+                command("plugin", "swap", "swapped", "--socket", server.socket)
+            counted = lambda: [value for name, value in server.metrics().items() if name.startswith("switchyard_swapped_served_")]  # noqa: E731
+            self.assertTrue(settles(lambda: min(counted()) == max(counted()) >= 3), set(counted()))  # trial connections count, too
+            self.assertEqual(len(counted()), 1000)
+
     def test_what_was_counted_in_the_server_goes_on_over_there(self):
         with Server(plugins={"echo": {"library": "echo.so"}}) as server:
             echo(server.address, STREAM)

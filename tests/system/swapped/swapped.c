@@ -1,5 +1,6 @@
 /* A plugin whose versions differ in what is wrong with them: a connection gets the word GOOD or the
  * name of the fault, and is closed. The fault is a macro. */
+#include <switchyard/metrics.h>
 #include <switchyard/plugin.h>
 #include <switchyard/tls.h>
 
@@ -91,6 +92,13 @@ static void take_its_time(void) {
 #endif
 }
 
+#if defined(COUNTS_MUCH)
+enum { kCounters = 1000 };
+
+static const sy_metrics* metrics;
+static sy_metric* counters[kCounters];
+#endif
+
 static sy_status init(const sy_host* host, sy_string config, sy_instance** made, sy_error* error) {
   (void)host, (void)config;
   take_its_time();
@@ -108,6 +116,13 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
     fputs("waiting\n", stderr);
 #elif defined(NAMED)
   if (install_name(host, error) != SY_OK) return SY_INVALID;
+#elif defined(COUNTS_MUCH)
+  metrics = host->service(host, SY_METRICS);
+  for (int at = 0; at < kCounters; ++at) {
+    char name[32];
+    const sy_string named = {name, (size_t)snprintf(name, sizeof name, "served_%d_total", at)};
+    if (metrics->counter(host, named, named, &counters[at]) != SY_OK) return SY_INVALID;
+  }
 #endif
   (void)error;
   *made = &only;
@@ -237,6 +252,9 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   const pid_t child = fork();
   if (child == 0) abort();
   (void)waitpid(child, NULL, 0);
+#elif defined(COUNTS_MUCH)
+  for (int at = 0; at < kCounters; ++at)
+    metrics->add(counters[at], 1);
 #elif defined(SLOW_IN_SERVE)
   (void)poll(NULL, 0, 300);
 #elif defined(HANG_IN_SERVE)
