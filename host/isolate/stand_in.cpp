@@ -59,9 +59,7 @@ public:
 
   [[nodiscard]] IsolatedStanding standing() const override {
     const std::lock_guard lock{mutex_};
-    auto standing = standing_;
-    standing.silent = is_silent();
-    return standing;
+    return standing_;
   }
 
   void ask_for_health() override {
@@ -137,9 +135,6 @@ private:
           services->ended(services->posts);
         });
   }
-
-  /// Under the lock.
-  [[nodiscard]] bool is_silent() const { return health_due_ && *health_due_ <= Clock::now(); }
 
   const IsolationSurroundings around_; ///< a copy: one that is given up outlives who has made it
   const StagedPlugin plugin_;
@@ -291,7 +286,8 @@ OrRefusal<void> StandIn::last_health() const {
   };
   const std::lock_guard lock{mutex_};
   if (!standing_.serves) return failed(no_process());
-  if (is_silent()) return failed("its process has not answered within " + duration_text(limit_));
+  if (health_due_ && *health_due_ <= Clock::now())
+    return failed("its process has not answered within " + duration_text(limit_));
   if (health_.status != SY_OK) return failed(health_.text);
   return {};
 }

@@ -34,7 +34,6 @@ struct IsolatedStanding {
   std::uint64_t restarts = 0; ///< since it was active
   std::string last_end;       ///< how the last one ended, or why none starts; empty: none has ended
   bool serves = false;        ///< there is one, and it has been activated
-  bool silent = false;        ///< its answer about health is overdue
 };
 
 /// What the stand-in of an isolated plugin may take beyond limits.control_timeout.

@@ -299,8 +299,8 @@ constexpr std::array kSentences{
         "done; the same command once more goes back further"},
     Sentence{
         NothingSoundBehind,
-        "is not taken back: the process of generation {} {}: try again, or swap to another "
-        "version"},
+        "is not taken back: the process of generation {} has ended ({}) and is not back: try "
+        "again, or swap to another version"},
     Sentence{ServerEnds, "is not swapped: the server stops"},
     Sentence{
         ReloadUnderWay,

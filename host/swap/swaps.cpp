@@ -56,12 +56,9 @@ std::string last_end(const Instance& generation) {
   return process ? process->last_end : std::string{};
 }
 
-/// What is said of the process of one that could serve nobody now; empty: it could.
-std::string trouble_of_process(const Instance& generation) {
+bool lacks_process(const Instance& generation) {
   const auto process = generation.isolated();
-  if (!process) return {};
-  if (!process->serves) return "has ended (" + process->last_end + ") and is not back";
-  return process->silent ? "does not answer" : "";
+  return process && !process->serves;
 }
 
 /// What a generation that leaves still has.
@@ -384,10 +381,10 @@ void Swaps::Swap::watch(Clock::time_point over, Clock::duration interval) {
 void Swaps::Swap::look(bool last) {
   const auto well = judge(last);
   if (well) return;
-  if (in_canary() || hung_ || trouble_of_process(*plugin_.warm()).empty())
+  if (in_canary() || hung_ || !lacks_process(*plugin_.warm()))
     return happen(SwapEvent::Refused, well.error());
   auto verdict = well.error().text + "; it is not taken back, for " + said(*plugin_.warm()) +
-                 " has no process that answers";
+                 " has no process";
   if (verdict_.empty()) swaps_.around.services.log.write(plugin_.name(), SY_LOG_ERROR, verdict);
   verdict_ = std::move(verdict);
 }
@@ -669,10 +666,9 @@ ControlReply Swaps::take_back(const std::string& name) {
   if (open == s.current.end() ||
       (open->second->phase() != SwapPhase::Window && !open->second->in_canary()))
     return go_back(*plugin);
-  if (const auto* warm = plugin->warm(); warm != nullptr) {
+  if (const auto* warm = plugin->warm(); warm != nullptr && lacks_process(*warm)) {
     const auto number = std::to_string(warm->generation());
-    if (const auto trouble = trouble_of_process(*warm); !trouble.empty())
-      return failure(refuse(NothingSoundBehind, name, {number, trouble}).text);
+    return failure(refuse(NothingSoundBehind, name, {number, last_end(*warm)}).text);
   }
   const auto kept = open->second;
   const auto taken_back = kept->generation();

@@ -509,15 +509,6 @@ class Versions(VersionCase):
         process.wait_for_line(r"the process of generation 2 had ended .*; it is not taken back, for generation 1 has no process")
         process.stop()
 
-    def test_nor_to_one_that_stood_still_when_it_was_replaced(self):
-        self.write(limits={"control_timeout": "20s" if SANITIZED else "2s"}, swap={"window": "60s"})
-        process = self.start()
-        freeze(self.plugin()["process"]["pid"])
-        process.wait_for_line("not well: .*has not answered")
-        self.ask("plugin", "swap", "swapped", self.another("next.so"))
-        self.assertIn("the process of generation 1 does not answer", self.ask("plugin", "rollback", "swapped", expected=1))
-        self.assertEqual(self.says(), b"good\n")
-
     def test_a_window_that_is_cut_short_does_not_forget_the_end_of_a_process(self):
         self.write(swap={"window": "60s", "health_interval": "60s"})
         process = self.start()
