@@ -236,7 +236,8 @@ private:
   }
 
   sy_status drain(std::uint64_t deadline) {
-    const auto share = config_->limits.control_timeout / 4; // which is for all of this call
+    // Most of what this call may take: at the end of the server nobody else would serve them.
+    const auto share = config_->limits.control_timeout * 3 / 4;
     on_each_lane([share](ChildLane& lane) { lane.take_last(share); });
     instance_services_.draining = true;
     instance_services_.cancel_dials();
