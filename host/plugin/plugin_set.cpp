@@ -348,11 +348,17 @@ OrRefusal<PluginSet::Succession> PluginSet::fits(const Config& next) const {
       return problem.refusal;
   }
   const auto planned = start_order(next, manifests, out);
-  // Nor is a user that has lost its provider, while nothing of it changes.
+  // Nor is a user whose provider has failed, while nothing changes of either.
   const auto in_use = s.manifests_in_use();
   const auto known = start_order(s.config, in_use, std::vector<bool>(in_use.size())).problems;
   for (const auto& problem : planned.problems) {
-    if (plugins[problem.plugin]->candidate() != nullptr || added(known, {problem}) != nullptr)
+    const auto& user = *plugins[problem.plugin];
+    const auto has_failed_it = [&user](const Generations* other) {
+      return other->candidate() == nullptr && !other->in_use() && share_interfaces(user, *other);
+    };
+    const auto unprovided = problem.refusal.code == RefusalCode::ProviderMissing &&
+                            std::ranges::none_of(plugins, has_failed_it);
+    if (unprovided || user.candidate() != nullptr || added(known, {problem}) != nullptr)
       return problem.refusal;
   }
   for (const auto at : planned.start)

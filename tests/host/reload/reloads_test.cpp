@@ -182,6 +182,8 @@ TEST_F(Reloading, IsNotKeptBackByAUserThatHasLostItsProvider) {
 
   write({{"clock", "clock"}, {"alarm", "alarm_well", Pin::Yes}}); // which could not start
   EXPECT_THAT(reload(), HasSubstr("requires test.clock/1"));
+  write({{"alarm", "alarm_well"}}); // nor could the next server
+  EXPECT_THAT(reload(), HasSubstr("requires test.clock/1"));
 }
 
 TEST_F(Reloading, WarnsOfWhatANewVersionLacks) {
