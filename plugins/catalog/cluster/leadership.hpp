@@ -137,21 +137,19 @@ private:
       const std::lock_guard lock{mutex_};
       sure_until_ = now + kTakenOnTrust;
       in_doubt_ = false;
-      alone_ = state.server_count == 1;
       heard_ = now - last_contact(state);
       const auto lost = state.role != SY_RAFT_LEADER || state.term != term;
       if (lost && leader_.here && leader_.term == term) leader_ = {false, {}, term};
     });
     if (status == SY_OK) return;
     const std::lock_guard lock{mutex_};
-    in_doubt_ = leader_.here && !alone_;
+    in_doubt_ = leader_.here;
   }
 
   const RaftConsensus& raft_;
   mutable std::mutex mutex_;
   mutable Leader leader_;
   mutable Clock::time_point sure_until_;
-  mutable bool alone_ = false;    ///< the only server, when raft was last asked
   mutable bool in_doubt_ = false; ///< told that it leads, by a raft that cannot be asked
   mutable std::atomic<Clock::time_point> heard_{}; ///< a leader, when raft was last asked
   std::uint64_t caught_up_ = 0;
