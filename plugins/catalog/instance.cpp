@@ -67,14 +67,18 @@ void Instance::activate() {
   streams_.begin();
 }
 
-void Instance::health() {
+std::string Instance::damage() const {
   const auto machine = server_.machine();
-  if (const auto damage = machine ? machine->damage() : ""; !damage.empty()) {
+  return machine ? machine->damage() : "";
+}
+
+void Instance::health() {
+  if (const auto found = damage(); !found.empty()) {
     throw Failure{
         SY_INTERNAL,
         "the state is damaged: stop the server and move the catalog's data_dir away, then raft "
         "makes it anew: " +
-            damage};
+            found};
   }
 }
 
@@ -86,8 +90,14 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
 }
 
 void Instance::quiesce(const StateSink& sink) {
-  health(); // what is damaged may not be opened again, by either version
-  prove_room(server_.config().data_dir);
+  const auto& directory = server_.config().data_dir;
+  if (const auto found = damage(); !found.empty() && identity_of(directory).second != 0) {
+    throw Failure{
+        SY_INTERNAL,
+        "the state is damaged, and might not be opened again: move " + directory +
+            " away and ask again, then raft makes it anew: " + found};
+  }
+  prove_room(directory);
   archives_.close();
   streams_.end();
   server_.let_go();

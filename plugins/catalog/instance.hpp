@@ -63,6 +63,7 @@ public:
   [[nodiscard]] Server& server() noexcept { return server_; }
 
 private:
+  [[nodiscard]] std::string damage() const; ///< that a read has met; empty: none
   [[nodiscard]] std::vector<std::byte> handed_over();
 
   Server server_;

@@ -212,10 +212,14 @@ class Catalog(Clustered):
 
         self.assertIn("Corruption", read()[0])
         member.server.wait_for_line("the state is damaged: stop the server and move the catalog's data_dir away")
-        self.assertIn("the state is damaged", command("plugin", "swap", "catalog", "--socket", member.server.socket, expected=1))
+        swap = ("plugin", "swap", "catalog", "--socket", member.server.socket)
+        self.assertIn("away and ask again", command(*swap, expected=1))
         self.assertTrue(self.ask(member, "KVS.Apply", {"Op": "cas", "DirEnt": {"Key": "small"}}), "the rest serves on")
-        member.server.stop()
         directory.rename(directory.with_name("damaged"))
+        command(*swap)
+        until(lambda: read()[1].get("Entries"), "it is made anew")
+        member.server.stop()
+        directory.rename(directory.with_name("or by a start"))
         member.start()
         self.assertEqual(read()[1]["Entries"][0]["Value"], value)
 
