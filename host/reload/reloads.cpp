@@ -169,7 +169,7 @@ private:
   std::vector<std::string> named_; ///< plugins of which the file names, now, what was swapped in
   std::map<std::string, std::string> staying_; ///< plugins whose other bytes have failed, and why
   RouteTable routes_;
-  std::size_t waits_for_ = 0; ///< plugins that the attempt before had added, and that still drain
+  std::size_t waits_for_ = 0; ///< generations of the attempt before that still drain
   bool over_ = false;
 };
 
@@ -585,6 +585,12 @@ void Reloads::Reload::take_signatures() {
 /// those that drain has gone, if any does.
 std::string Reloads::Reload::undo(const std::string& why, const std::shared_ptr<Reload>& next) {
   std::string lost;
+  const auto see_out = [&](Generations& plugin, Instance& generation) {
+    if (next) ++next->waits_for_;
+    reloads_.depart(plugin, generation, [next] {
+      if (next && --next->waits_for_ == 0) next->begin();
+    });
+  };
   for (auto fresh = changed_.rbegin(); fresh != changed_.rend(); ++fresh) {
     auto& plugin = *(*fresh)->plugin;
     auto& unwanted = plugin.serving();
@@ -592,7 +598,7 @@ std::string Reloads::Reload::undo(const std::string& why, const std::shared_ptr<
       unwanted.fail(refuse(RefusalCode::NotReloaded, plugin.name(), {why}));
     } else {
       change_hands_back(reloads_.around.plugins, plugin);
-      reloads_.depart(plugin, unwanted);
+      see_out(plugin, unwanted);
     }
   }
   for (const auto& plugin : plugins().plugins()) { // one that joins may have come in its place
@@ -603,10 +609,7 @@ std::string Reloads::Reload::undo(const std::string& why, const std::shared_ptr<
     auto& plugin = *fresh->plugin;
     if (fresh->joins) {
       if (called && is_at_work(fresh->generation->state())) {
-        if (next) ++next->waits_for_;
-        reloads_.depart(plugin, *fresh->generation, [next] {
-          if (next && --next->waits_for_ == 0) next->begin();
-        });
+        see_out(plugin, *fresh->generation);
       } else {
         fresh->generation->stop();
       }
