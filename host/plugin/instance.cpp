@@ -78,7 +78,7 @@ struct Instance::State {
   const PluginEnvironment around;
   const PluginOrigin origin;
   const PluginConfig& config = origin.config;
-  const std::string path;
+  std::string path;
   const std::chrono::milliseconds limit = around.config.limits.control_timeout;
   const ControlCaller call{
       around.control,
@@ -537,6 +537,10 @@ void Instance::stand_aside() noexcept {
 
 void Instance::take_signature(std::string signature) {
   state_->file->take_signature(std::move(signature));
+}
+
+void Instance::take_library(std::string path) {
+  state_->path = std::move(path);
 }
 
 void Instance::fail(Refusal refusal) {

@@ -190,6 +190,9 @@ public:
   /// Its bytes have been signed anew. From Staged on.
   void take_signature(std::string signature);
 
+  /// The configuration names another file now, which has its bytes.
+  void take_library(std::string path);
+
   /// Marks it refused for a reason that lies outside of it, and ends what has begun.
   void fail(Refusal refusal);
 

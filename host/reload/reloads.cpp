@@ -546,8 +546,11 @@ void Reloads::Reload::leave() {
     commit(around, plugin, plugin.warm());
     if (plugin.warm() != nullptr) reloads_.depart(plugin, plugin.retire());
   }
-  for (const auto& plugin : named_)
-    around.records.named(plugin);
+  for (const auto& name : named_) {
+    around.records.named(name);
+    auto& plugin = *plugins().find(name);
+    plugin.serving().take_library(source_of(config().host, plugin.config()));
+  }
   for (const auto& plugin : plugins_.removed)
     around.records.removed(plugin);
   for (const auto& fresh : fresh_) { // it may have been taken out while no server ran

@@ -447,10 +447,12 @@ class Together(Reload):
             plugin["library"] = version(f"next_{name}")
             with plugin["library"].open("ab") as end:
                 end.write(b"next")
-            command("plugin", "swap", name, plugin["library"], "--socket", server.socket)
+            install(plugin["library"], f"hotfix_{name}.so")
+            command("plugin", "swap", name, version(f"hotfix_{name}"), "--socket", server.socket)
         self.write(server, plugins=plugins)
         self.reload(server)
         self.assertEqual([each["generation"] for each in self.plugins(server).values()], [2, 2])
+        self.assertEqual(self.plugins(server)["good"]["library"], str(plugins["good"]["library"]))
         self.assertEqual(self.reload(server), {})
 
 
