@@ -52,7 +52,7 @@ Instance::Instance(Host host, std::string_view config)
       config_{parse_config(config)},
       metrics_{host_},
       succession_{host_, kConnectionFormat, *this},
-      busy_loops_{loops_api_.count} {
+      busy_{loops_api_.count + 1} {
   const auto* dial = host_.find<sy_dial>();
   for (std::uint32_t index = 0; index < loops_api_.count; ++index) {
     shares_.push_back(std::make_unique<Share>(*this, dial, index));
@@ -99,7 +99,7 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
   bool quiet = false;
   {
     const std::lock_guard lock{mutex_};
-    quiet = busy_loops_ == 0;
+    quiet = busy_ == 0;
     if (!quiet) done_ = done;
   }
   begin_drain();
@@ -108,7 +108,7 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
 
 void Instance::begin_drain() {
   if (std::exchange(draining_, true)) return;
-  local_calls_.cancel_all();
+  local_calls_.cancel_all([this] { one_is_quiet(); });
   for (const auto& share : shares_)
     share->loop.post(&Share::drain, share.get());
 }
@@ -156,7 +156,7 @@ void Instance::stop() {
   for (const auto& share : shares_)
     share->loop.post(&Instance::passed, this);
   const auto quiet =
-      changed_.wait_until(lock, limit, [this] { return busy_loops_ == 0 && to_pass_ == 0; });
+      changed_.wait_until(lock, limit, [this] { return busy_ == 0 && to_pass_ == 0; });
   lock.unlock();
   const auto is_left = [&](const auto& share) { return share->loop.answering.have_left(limit); };
   if (!quiet || !local_calls_.wait(limit) || !std::ranges::all_of(shares_, is_left)) {
@@ -188,11 +188,11 @@ sy_status Instance::call(
   return made->begin() ? SY_OK : SY_CANCELLED;
 }
 
-void Instance::loop_is_quiet() {
+void Instance::one_is_quiet() {
   std::optional<DrainDone> done;
   {
     const std::lock_guard lock{mutex_};
-    if (--busy_loops_ > 0) return;
+    if (--busy_ > 0) return;
     done = std::exchange(done_, std::nullopt);
     changed_.notify_all();
   }

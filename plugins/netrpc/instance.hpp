@@ -81,7 +81,10 @@ private:
   };
 
   void begin_drain();
-  void loop_is_quiet() override;
+
+  void loop_is_quiet() override { one_is_quiet(); }
+
+  void one_is_quiet();
   static void passed(void* self);
 
   const Host host_;
@@ -96,7 +99,7 @@ private:
   std::mutex mutex_;
   std::condition_variable changed_;
   bool draining_ = false;
-  std::size_t busy_loops_;  ///< not quiet yet
+  std::size_t busy_;        ///< not quiet yet: loops, and the local calls as one
   std::size_t to_pass_ = 0; ///< posts of stop() that have not run
   std::optional<DrainDone> done_;
 };

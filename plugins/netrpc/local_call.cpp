@@ -75,16 +75,19 @@ sy_status LocalCalls::invoke(
   return SY_OK;
 }
 
-void LocalCalls::cancel_all() {
+void LocalCalls::cancel_all(std::function<void()> over) {
   std::vector<boost::intrusive_ptr<LocalCall>> open;
   {
     const std::lock_guard lock{mutex_};
     closed_ = true;
+    over_ = std::move(over);
+    ++alive_; // for this function
     for (auto& call : open_)
       open.emplace_back(&call);
   }
   for (const auto& call : open)
     call->cancel();
+  ended();
 }
 
 void LocalCalls::end_soon(const sy_registration* registration) {
@@ -113,8 +116,14 @@ void LocalCalls::answered(LocalCall& call) noexcept {
 }
 
 void LocalCalls::ended() noexcept {
-  const std::lock_guard lock{mutex_};
-  if (--alive_ == 0) none_left_.notify_all();
+  std::function<void()> over;
+  {
+    const std::lock_guard lock{mutex_};
+    if (--alive_ > 0) return;
+    over.swap(over_);
+    none_left_.notify_all();
+  }
+  if (over) over();
 }
 
 } // namespace switchyard::netrpc

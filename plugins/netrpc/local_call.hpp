@@ -13,6 +13,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 
 namespace switchyard::netrpc {
@@ -82,8 +83,9 @@ public:
       sy_netrpc_done done,
       void* context);
 
-  /// Tells every endpoint to answer soon, and begins nothing more.
-  void cancel_all();
+  /// Tells every endpoint to answer soon, and begins nothing more. Once. `over` is called when all
+  /// have answered, on any thread, perhaps inside.
+  void cancel_all(std::function<void()> over);
 
   /// Tells the endpoint of each call through `registration` to answer soon.
   void end_soon(const sy_registration* registration);
@@ -103,6 +105,7 @@ private:
   boost::intrusive::list<LocalCall> open_; ///< not answered
   std::size_t alive_ = 0;
   bool closed_ = false;
+  std::function<void()> over_; ///< until it is called
   Visitors answering_;
 };
 

@@ -169,6 +169,8 @@ TEST_F(NetrpcEndpoints, AreToldOfADrainInProcessToo) {
   auto drained = drain();
   EXPECT_EQ(slow.cancelled(1).at(0), held.call);
   EXPECT_EQ(invoke("Slow.Get", "\x80", done), SY_CANCELLED);
+  settle();
+  EXPECT_EQ(drained.wait_for(std::chrono::seconds{0}), std::future_status::timeout);
   reply(held, "\xc3");
   EXPECT_EQ(done.times, 1);
   drained.wait();
