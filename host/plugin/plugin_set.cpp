@@ -13,6 +13,22 @@
 
 namespace switchyard::host {
 
+namespace {
+
+/// Whether a generation of `user` cannot do without what `provider` serves with.
+bool needs(const Generations& user, const Generations& provider) {
+  const auto* provided = provider.serving().manifest();
+  bool found = false;
+  user.each([&](const Instance& generation) {
+    if (&user == &provider || provided == nullptr || generation.manifest() == nullptr) return;
+    for (const auto& required : generation.manifest()->requires_)
+      found |= !required.optional && provides(*provided, required.interface);
+  });
+  return found;
+}
+
+} // namespace
+
 struct PluginSet::State {
   State(const Config& all, Services& shared, const LoopServices& of_loops, Isolate in_process)
       : config{all},
@@ -175,16 +191,28 @@ struct PluginSet::State {
     order = start_order(config, in_use, std::vector<bool>(in_use.size())).start;
   }
 
-  void each(const std::function<void(Instance& generation)>& visit) const {
-    std::vector<bool> ordered(plugins.size());
-    const auto visit_all = [&](std::size_t plugin) {
-      ordered[plugin] = true;
-      plugins[plugin]->each(visit);
-    };
-    std::for_each(order.rbegin(), order.rend(), visit_all);
-    for (std::size_t at = 0; at < plugins.size(); ++at) {
-      if (!ordered[at]) visit_all(at);
+  /// The reverse of `order`, which knows only those that could start as they serve now; but no
+  /// plugin before one of which any generation requires it.
+  [[nodiscard]] std::vector<const Generations*> end_order() const {
+    std::vector<const Generations*> all;
+    for (auto at = order.rbegin(); at != order.rend(); ++at)
+      all.push_back(plugins[*at].get());
+    for (const auto& plugin : plugins) {
+      if (std::ranges::find(all, plugin.get()) == all.end()) all.push_back(plugin.get());
     }
+    for (auto next = all.begin(); next != all.end(); ++next) {
+      const auto is_required = [&](const Generations* provider) {
+        return std::any_of(next, all.end(), [&](auto* user) { return needs(*user, *provider); });
+      };
+      const auto free = std::find_if_not(next, all.end(), is_required);
+      if (free != all.end()) std::rotate(next, free, free + 1);
+    }
+    return all;
+  }
+
+  void each(const std::function<void(Instance& generation)>& visit) const {
+    for (const auto* plugin : end_order())
+      plugin->each(visit);
     for (const auto* others : {&joining, &parting}) {
       for (const auto& plugin : *others)
         plugin->each(visit);

@@ -248,6 +248,17 @@ TEST_F(Swapping, AlsoWhenOnlyItsNewVersionProvidesWhatThatUses) {
       HasSubstr("restarted with it: plugin bell_optional: "));
 }
 
+TEST_F(Swapping, StopsNoProviderBeforeAWarmGenerationThatRequiresIt) {
+  yard.config.swap.window = 1h;
+  start({"alarm_well", "clock"});
+  EXPECT_EQ(answer(swaps->swap("alarm_well", yard.put("one"))), "");
+  set->stop();
+  auto unloaded = yard.log();
+  std::erase_if(unloaded, [](const auto& line) { return line.find(" unloaded") == line.npos; });
+  ASSERT_EQ(unloaded.size(), 3U);
+  EXPECT_THAT(unloaded.back(), HasSubstr("clock"));
+}
+
 TEST_F(Swapping, TakesAnInterfaceAwayWithTheFlipAndRestartsItsUsers) {
   yard.config.swap.window = 1h;
   start({"clock", "alarm_optional_restart"});
