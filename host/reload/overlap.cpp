@@ -66,8 +66,12 @@ OrRefusal<void> may_overlap(
     if (fits && goes && !handed_over && serving.given_up()) fits = is_no_twin_of(serving, fresh);
     if (serving.state() != PluginState::Serving) continue;
     if (plugin->name() == fresh.name()) {
-      for (const auto* user : all_fresh) {
-        if (fits) fits = is_not_pinned_by(*user, serving);
+      auto replaced = restarted_with(*plugin, plugins);
+      replaced.insert(replaced.begin(), plugin.get());
+      for (const auto* provider : replaced) {
+        for (const auto* user : all_fresh) {
+          if (fits) fits = is_not_pinned_by(*user, provider->serving());
+        }
       }
       continue;
     }

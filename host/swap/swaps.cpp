@@ -538,15 +538,9 @@ std::vector<SwapStanding> Swaps::State::related(const Generations& plugin) const
 /// What keeps a user from being swapped that would be restarted, at first or second hand.
 std::optional<Refusal>
 Swaps::State::no_restart_now(const Generations& provider, const SwapConfig& limits) const {
-  std::vector<const Generations*> restarted{&provider};
-  for (std::size_t at = 0; at < restarted.size(); ++at) {
-    const auto* next = at == 0 ? provider.candidate() : nullptr; // it may provide more
-    for (const auto& user : users_of(*restarted[at], around.plugins, OnSwap::Restart, next)) {
-      if (std::ranges::find(restarted, user.plugin) != restarted.end()) continue;
-      restarted.push_back(user.plugin);
-      if (const auto refusal = host::not_now(standing(*user.plugin), {}, limits))
-        return refuse(NotRestartable, provider.name(), {refusal->text});
-    }
+  for (const auto* user : restarted_with(provider, around.plugins)) {
+    if (const auto refusal = host::not_now(standing(*user), {}, limits))
+      return refuse(NotRestartable, provider.name(), {refusal->text});
   }
   return std::nullopt;
 }

@@ -36,4 +36,17 @@ std::vector<InterfaceUser> users_of(
   return users;
 }
 
+std::vector<const Generations*>
+restarted_with(const Generations& provider, const PluginSet& plugins) {
+  std::vector<const Generations*> found{&provider};
+  for (std::size_t at = 0; at < found.size(); ++at) {
+    const auto* next = at == 0 ? provider.candidate() : nullptr;
+    for (const auto& user : users_of(*found[at], plugins, OnSwap::Restart, next)) {
+      if (std::ranges::find(found, user.plugin) == found.end()) found.push_back(user.plugin);
+    }
+  }
+  found.erase(found.begin());
+  return found;
+}
+
 } // namespace switchyard::host

@@ -30,4 +30,9 @@ users_of(const Generations& provider, const PluginSet& plugins);
     OnSwap on_swap,
     const Instance* other = nullptr);
 
+/// Who is restarted when `provider` is replaced, at first or second hand; each once. Its candidate
+/// may provide more than it does.
+[[nodiscard]] std::vector<const Generations*>
+restarted_with(const Generations& provider, const PluginSet& plugins);
+
 } // namespace switchyard::host

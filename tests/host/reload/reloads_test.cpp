@@ -244,6 +244,12 @@ TEST_F(Reloading, KeepsAProviderThatIsPinnedOrIsAboutToBe) {
   EXPECT_THAT(reload(), HasSubstr("to plugin pins, which wants it pinned: stop"));
 }
 
+TEST_F(Reloading, AndOneWhoseRestartedUserIsAboutToBe) {
+  start({{"clock", "clock"}, {"bell", "bell"}});
+  write({{"clock", "clock", Pin::Yes}, {"bell", "bell"}, {"ear", "ear_pin"}});
+  EXPECT_THAT(reload(), HasSubstr("to plugin ear, which wants it pinned and would start"));
+}
+
 TEST_F(Reloading, KeepsOneWhoseFileAloneIsAnotherForAUserThatIsAboutToPinIt) {
   start({{"clock", "clock"}});
   std::filesystem::rename(yard.put("clock_too"), yard.plugin_dir() / "clock.so");
