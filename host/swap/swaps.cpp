@@ -39,6 +39,8 @@ namespace {
 /// Into how many parts a canary's time is cut; after each the reply says how it goes.
 constexpr int kCanaryReports = 10;
 
+using WhenRefused = std::function<void(const Refusal& why)>;
+
 /// A canary is looked at this often at least, so that no report is late by more.
 constexpr std::chrono::milliseconds kCanaryLookMax{60'000};
 
@@ -98,11 +100,9 @@ struct Swaps::State {
       Generations& plugin,
       PluginOrigin origin,
       std::optional<CanaryTerms> canary,
-      std::function<void(const Refusal& why)> failed);
-  void restart_users(
-      const Generations& provider,
-      const Instance* before,
-      const std::function<void(const Refusal&)>& failed);
+      std::vector<WhenRefused> failed);
+  void
+  restart_users(const Generations& provider, const Instance* before, const WhenRefused& failed);
   void depart(Generations& plugin, Instance& generation);
   void note_forced(const Generations& plugin, const Instance& generation);
   [[nodiscard]] json::object with_warning(json::object answer) const;
@@ -111,13 +111,14 @@ struct Swaps::State {
 /// One of them, from its begin to its end.
 class Swaps::Swap : public std::enable_shared_from_this<Swap> {
 public:
-  /// Of a user that is restarted, `failed` is told when it is refused, before the flip or after.
+  /// Of a user that is restarted, each of `failed` is told when it is refused, before the flip or
+  /// after.
   Swap(
       State& swaps,
       Generations& plugin,
       PluginOrigin origin,
       std::optional<CanaryTerms> canary,
-      std::function<void(const Refusal& why)> failed)
+      std::vector<WhenRefused> failed)
       : swaps_{swaps}, plugin_{plugin}, origin_{std::move(origin)}, failed_{std::move(failed)} {
     if (canary) canary_.emplace(plugin, *canary);
   }
@@ -130,6 +131,9 @@ public:
   [[nodiscard]] bool in_canary() const noexcept { return canary_ && phase_ == SwapPhase::Canary; }
 
   [[nodiscard]] const ControlReply& reply() const noexcept { return reply_; }
+
+  /// Who is told when it is refused: one for each provider that wants the plugin restarted.
+  [[nodiscard]] std::vector<WhenRefused>& failed() noexcept { return failed_; }
 
   /// The operator goes back with it, for good: it has no window. Before its first step.
   void be_rollback() noexcept { rollback_ = true; }
@@ -165,7 +169,8 @@ private:
   State& swaps_;
   Generations& plugin_;
   const PluginOrigin origin_;
-  const std::function<void(const Refusal& why)> failed_;
+  std::vector<WhenRefused> failed_;
+  const bool restarts_ = !failed_.empty();
   const ControlReply reply_;
   SwapPhase phase_ = SwapPhase::Verify;
   std::uint32_t generation_ = 0;
@@ -212,7 +217,7 @@ OrRefusal<void> Swaps::Swap::perform() {
     return verified;
   }
   case SwapPhase::Plan: {
-    if (!failed_) { // only now is it known what the new one uses and provides
+    if (!restarts_) { // only now is it known what the new one uses and provides
       if (auto busy = busy_relative(plugin_.name(), swaps_.related(plugin_))) return *busy;
       if (auto refusal = swaps_.no_restart_now(plugin_, swaps_.around.config.swap)) return *refusal;
     }
@@ -491,9 +496,9 @@ void Swaps::Swap::end(const Refusal& why) {
   }
   const auto kept = shared_from_this();
   swaps_.current.erase(&plugin_);
-  if (bad && failed_ && why.code != TakenBack && why.code != RestartedAnew &&
-      why.code != ServerEnds)
-    failed_(why);
+  if (!bad || why.code == TakenBack || why.code == RestartedAnew || why.code == ServerEnds) return;
+  for (const auto& tell : std::exchange(failed_, {}))
+    tell(why);
 }
 
 SwapStanding Swaps::State::standing(const Generations& plugin) const {
@@ -557,7 +562,7 @@ std::shared_ptr<Swaps::Swap> Swaps::State::begin(
     Generations& plugin,
     PluginOrigin origin,
     std::optional<CanaryTerms> canary,
-    std::function<void(const Refusal& why)> failed) {
+    std::vector<WhenRefused> failed) {
   if (const auto open = current.find(&plugin); open != current.end()) {
     const auto kept = open->second;
     kept->happen(SwapEvent::Superseded);
@@ -571,16 +576,19 @@ std::shared_ptr<Swaps::Swap> Swaps::State::begin(
 /// Puts a new generation, of the same file, in the place of each user that wants it so, also if it
 /// has used only the generation `before`. `failed` is told of one for which that did not work.
 void Swaps::State::restart_users(
-    const Generations& provider,
-    const Instance* before,
-    const std::function<void(const Refusal&)>& failed) {
+    const Generations& provider, const Instance* before, const WhenRefused& failed) {
   std::vector<const Generations*> begun;
   for (const auto& user : users_of(provider, around.plugins, OnSwap::Restart, before)) {
     if (std::ranges::find(begun, user.plugin) != begun.end()) continue;
     begun.push_back(user.plugin);
+    std::vector<WhenRefused> told{[failed, &user = *user.plugin, &provider](const Refusal& why) {
+      failed(refuse(NotRestarted, provider.name(), {user.name(), why.text}));
+    }};
     if (const auto open = current.find(user.plugin); open != current.end()) {
       const auto under_way = open->second;
+      under_way->failed().push_back(told.front());
       if (under_way->phase() <= SwapPhase::Start) continue; // it will find the one that serves
+      told = std::exchange(under_way->failed(), {});
       const auto number = std::to_string(under_way->generation());
       if (under_way->phase() != SwapPhase::Window)
         under_way->happen(
@@ -588,9 +596,7 @@ void Swaps::State::restart_users(
             refuse(RestartedAnew, user.plugin->name(), {number, provider.name()}));
     }
     auto& plugin = *around.plugins.find(user.plugin->name());
-    begin(plugin, plugin.again(), std::nullopt, [failed, &plugin, &provider](const Refusal& why) {
-      failed(refuse(NotRestarted, provider.name(), {plugin.name(), why.text}));
-    });
+    begin(plugin, plugin.again(), std::nullopt, std::move(told));
   }
 }
 
