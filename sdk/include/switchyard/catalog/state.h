@@ -61,7 +61,8 @@ typedef struct sy_catalog_observer {
   /* Something in the tables has changed, or this server leads now, or leads no more; also told once
    * to begin with, and when another catalog has taken over. `leads` is 1 from when everything
    * committed before is in the state here. Several changes may be told as one, a call comes after
-   * the other has returned, and what is read after it is no older. [any thread] */
+   * the other has returned, and what is read after it is no older. A generation that has been
+   * replaced hears no more: one that works as the leader is exclusive. [any thread] */
   void (*changed)(void* context, uint64_t index, uint32_t leads);
 } sy_catalog_observer;
 
