@@ -322,13 +322,17 @@ void SwapRecords::withdrawn(const std::string& plugin) {
 }
 
 std::string SwapRecords::taken_back(const PluginConfig& plugin, const HostConfig& host) {
-  untried_.erase(plugin.name);
+  const auto former = untried_.extract(plugin.name);
   const auto found = records_.find(plugin.name);
   if (found != records_.end() && found->second.on_trial) {
     auto& record = found->second;
-    // It may have been installed while it was tried.
-    if (record.now.configured && configured_sha256(host, plugin) == record.on_trial->sha256)
+    // It may have been installed while it was tried, or another one in its place.
+    const auto configured = configured_sha256(host, plugin);
+    if (configured == record.on_trial->sha256) {
       record.now.configured = false;
+    } else if (!configured.empty() && former) {
+      record.now.configured |= !former.mapped() || in_place(*former.mapped()).empty();
+    }
     record.on_trial.reset();
     if (record.now.configured && !record.before) records_.erase(found); // it was for the trial
     save();
@@ -348,6 +352,7 @@ std::string SwapRecords::exchange_undone(std::string_view plugin, std::string ve
 std::string SwapRecords::committed(
     const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back) {
   untried_.erase(plugin.name());
+  unused_.erase(plugin.name());
   const auto& serving = plugin.serving();
   const auto configured = configured_sha256(host, plugin.config(), {&serving, before});
   const auto known = records_.find(plugin.name());
@@ -390,12 +395,17 @@ void SwapRecords::committed_again(const Instance& serving, std::string_view conf
       records_.try_emplace(plugin, SwapRecord{.now = version, .before = {}}).first->second;
   record.undone.clear();
   if (is_configured) return named(plugin);
-  if (to_stay && !record.quarantined) record.now.configured = false;
+  if (to_stay && record.quarantined) record = {.now = version, .before = {}};
+  if (to_stay) record.now.configured = false;
   save();
 }
 
 OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {
   const auto found = records_.find(plugin);
+  if (found != records_.end() && unused_.contains(plugin)) { // what came at the start has failed
+    const auto& last = in_use(found->second);
+    if (sha256_of(last.copy) == last.sha256) return last.copy;
+  }
   if (found == records_.end() || found->second.quarantined || !found->second.before)
     return refuse(RefusalCode::NothingToTakeBack, plugin, {});
   const auto version = *found->second.before;
@@ -476,6 +486,7 @@ void SwapRecords::added(std::string_view plugin, std::string_view sha256) {
 }
 
 void SwapRecords::discard(std::string_view plugin) {
+  unused_.erase(std::string{plugin});
   const auto found = records_.find(plugin);
   if (found == records_.end()) return;
   records_.erase(found);

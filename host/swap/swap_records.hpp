@@ -88,8 +88,8 @@ public:
   [[nodiscard]] std::string committed(
       const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back);
 
-  /// The copy of the version before the one that is in use. One that is not what it was, or
-  /// gone, is forgotten.
+  /// The copy of the version before the one that is in use, or that has failed at the start. One
+  /// that is not what it was, or gone, is forgotten.
   [[nodiscard]] OrRefusal<std::string> before(std::string_view plugin);
 
   /// A warning when the keys of `plugin` do not vouch for that one.

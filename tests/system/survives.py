@@ -18,7 +18,7 @@ def begin_canary(case, *file):
 
 
 class Swapped(VersionCase):
-    INSTALLED = ("swapped_good", "swapped_turns_bad")
+    INSTALLED = ("swapped_good", "swapped_turns_bad", "swapped_fail_in_init")
 
     def setUp(self):
         super().setUp()
@@ -187,6 +187,19 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], hashlib.sha256(upgrade.read_bytes()).hexdigest())
         process.stop()
 
+    def test_also_when_it_is_taken_back(self):
+        self.window = "60s"
+        self.write()
+        process = self.start()
+        self.install(self.other, self.good.name)
+        self.ask("plugin", "swap", "swapped")
+        fix = self.install(self.another("fix.so"), self.good.name)
+        self.ask("plugin", "rollback", "swapped")
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], hashlib.sha256(fix.read_bytes()).hexdigest())
+        process.stop()
+
     def test_a_reload_makes_the_servers_own_rollback_a_thing_of_the_past(self):
         self.window = "60s"
         self.write()
@@ -278,6 +291,22 @@ class Swapped(VersionCase):
         self.ask("reload", "--discard")
         self.ask("plugin", "rollback", "swapped")
         self.assertEqual(self.plugin()["sha256"], after)
+        process.stop()
+
+    def test_is_gone_back_to_from_an_upgrade_that_fails_at_the_start(self):
+        self.write(host={"on_plugin_failure": "continue"})
+        process = self.start()
+        self.install(self.other, self.good.name)
+        self.swap()
+        last = self.plugin()["sha256"]
+        process.stop()
+        self.install(self.directory / "swapped_fail_in_init.so", self.good.name)
+        process = self.start()
+        self.ask("plugin", "rollback", "swapped")
+        self.assertEqual(self.plugin()["sha256"], last)
+        process.stop()
+        process = self.start()
+        self.assertEqual((self.plugin()["sha256"], self.says()), (last, b"good\n"))
         process.stop()
 
     def test_is_said_to_go_with_the_name_of_its_plugin(self):
@@ -544,6 +573,22 @@ class Crashes(VersionCase):
         process.stop()
         self.write(sha256=hashlib.sha256(self.bad.read_bytes()).hexdigest())
         self.assertIn("so no quarantine holds", command("check", "--config", self.file))
+
+    def test_are_forgotten_when_the_version_that_serves_is_swapped_in(self):
+        self.write()
+        process = self.start()
+        held = self.install(self.good, "held.so")
+        self.install(self.bad, self.good.name)
+        self.swap()
+        for _ in range(2):
+            self.crash(process)
+            process = self.start()
+        self.swap(held)
+        self.assertNotIn("quarantine", self.ask("status"))
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.says(), b"good\n")
+        process.stop()
 
     def test_within_the_window_quarantine_at_once(self):
         self.window = "60s"
