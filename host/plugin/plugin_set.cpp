@@ -15,14 +15,19 @@ namespace switchyard::host {
 
 namespace {
 
-/// Whether a generation of `user` cannot do without what `provider` serves with.
-bool needs(const Generations& user, const Generations& provider) {
+/// The generation that serves once what is under way has come to its end.
+const Instance& next_of(const Generations& plugin) {
+  return plugin.candidate() != nullptr ? *plugin.candidate() : plugin.serving();
+}
+
+/// Whether a generation of `user` requires what `provider` serves with.
+bool needs(const Generations& user, const Generations& provider, bool with_optional) {
   const auto* provided = provider.serving().manifest();
   bool found = false;
   user.each([&](const Instance& generation) {
     if (&user == &provider || provided == nullptr || generation.manifest() == nullptr) return;
     for (const auto& required : generation.manifest()->requires_)
-      found |= !required.optional && provides(*provided, required.interface);
+      found |= (with_optional || !required.optional) && provides(*provided, required.interface);
   });
   return found;
 }
@@ -201,10 +206,15 @@ struct PluginSet::State {
       if (std::ranges::find(all, plugin.get()) == all.end()) all.push_back(plugin.get());
     }
     for (auto next = all.begin(); next != all.end(); ++next) {
-      const auto is_required = [&](const Generations* provider) {
-        return std::any_of(next, all.end(), [&](auto* user) { return needs(*user, *provider); });
+      const auto first_unneeded = [&](bool with_optional) {
+        return std::find_if(next, all.end(), [&](const Generations* provider) {
+          return std::none_of(next, all.end(), [&](const Generations* user) {
+            return needs(*user, *provider, with_optional);
+          });
+        });
       };
-      const auto free = std::find_if_not(next, all.end(), is_required);
+      auto free = first_unneeded(true);
+      if (free == all.end()) free = first_unneeded(false); // a circle
       if (free != all.end()) std::rotate(next, free, free + 1);
     }
     return all;
@@ -354,7 +364,7 @@ OrRefusal<PluginSet::Succession> PluginSet::fits(const Config& next) const {
       if (joined->name() == wanted.name) plugin = joined.get();
     }
     BOOST_ASSERT(plugin != nullptr);
-    const auto& judged = plugin->candidate() != nullptr ? *plugin->candidate() : plugin->serving();
+    const auto& judged = next_of(*plugin);
     out.push_back(judged.state() == PluginState::Failed);
     plugins.push_back(plugin);
     manifests.push_back(out.back() ? nullptr : judged.manifest());
@@ -379,14 +389,16 @@ OrRefusal<PluginSet::Succession> PluginSet::fits(const Config& next) const {
   // Nor is a user whose provider has failed, while nothing changes of either.
   const auto in_use = s.manifests_in_use();
   const auto known = start_order(s.config, in_use, std::vector<bool>(in_use.size())).problems;
+  const auto is_in_the_file = [&plugins](const RequiredInterface& required) {
+    return required.optional || std::ranges::any_of(plugins, [&](const Generations* plugin) {
+             const auto* manifest = next_of(*plugin).manifest();
+             return manifest != nullptr && provides(*manifest, required.interface);
+           });
+  };
   for (const auto& problem : planned.problems) {
     const auto& user = *plugins[problem.plugin];
-    const auto has_failed_it = [&user](const Generations* other) {
-      return other->candidate() == nullptr && !other->in_use() && share_interfaces(user, *other);
-    };
-    const auto unprovided = problem.refusal.code == RefusalCode::ProviderMissing &&
-                            std::ranges::none_of(plugins, has_failed_it);
-    if (unprovided || user.candidate() != nullptr || added(known, {problem}) != nullptr)
+    if (user.candidate() != nullptr || added(known, {problem}) != nullptr ||
+        !std::ranges::all_of(manifests[problem.plugin]->requires_, is_in_the_file))
       return problem.refusal;
   }
   for (const auto at : planned.start)

@@ -59,14 +59,18 @@ OrRefusal<void> may_overlap(
     const PluginSet& plugins) {
   const auto* known = plugins.find(fresh.name());
   const auto handed_over = known != nullptr && known->serving().state() == PluginState::Serving;
+  const auto is_removed = [removed](const Generations* plugin) {
+    return std::ranges::find(removed, plugin->name()) != removed.end();
+  };
   OrRefusal<void> fits;
   for (const auto& plugin : plugins.plugins()) {
     const auto& serving = plugin->serving();
-    const auto goes = std::ranges::find(removed, plugin->name()) != removed.end();
+    const auto goes = is_removed(plugin.get());
     if (fits && goes && !handed_over && serving.given_up()) fits = is_no_twin_of(serving, fresh);
     if (serving.state() != PluginState::Serving) continue;
     if (plugin->name() == fresh.name()) {
       auto replaced = restarted_with(*plugin, plugins);
+      std::erase_if(replaced, is_removed);
       replaced.insert(replaced.begin(), plugin.get());
       for (const auto* provider : replaced) {
         for (const auto* user : all_fresh) {

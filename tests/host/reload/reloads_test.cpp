@@ -182,7 +182,7 @@ TEST_F(Reloading, IsNotKeptBackByAUserThatHasLostItsProvider) {
 
   write({{"clock", "clock"}, {"alarm", "alarm_well", Pin::Yes}}); // which could not start
   EXPECT_THAT(reload(), HasSubstr("requires test.clock/1"));
-  write({{"alarm", "alarm_well"}}); // nor could the next server
+  write({{"alarm", "alarm_well"}, {"one", "one"}}); // nor could the next server
   EXPECT_THAT(reload(), HasSubstr("requires test.clock/1"));
 }
 
