@@ -174,7 +174,7 @@ class Swapped(VersionCase):
             self.ask("reload")
         process.stop()
 
-    def test_nor_does_the_configured_one_hide_an_upgrade_in_its_window(self):
+    def hides_no_upgrade_in_its_window(self, then):
         self.window = "60s"
         self.write()
         process = self.start()
@@ -182,23 +182,17 @@ class Swapped(VersionCase):
         self.ask("plugin", "swap", "swapped")
         upgrade = self.another("third.so")
         self.install(upgrade, self.good.name)
+        then()
         process.stop()
         process = self.start()
         self.assertEqual(self.plugin()["sha256"], hashlib.sha256(upgrade.read_bytes()).hexdigest())
         process.stop()
 
+    def test_nor_does_the_configured_one_hide_an_upgrade_in_its_window(self):
+        self.hides_no_upgrade_in_its_window(then=lambda: None)
+
     def test_also_when_it_is_taken_back(self):
-        self.window = "60s"
-        self.write()
-        process = self.start()
-        self.install(self.other, self.good.name)
-        self.ask("plugin", "swap", "swapped")
-        fix = self.install(self.another("fix.so"), self.good.name)
-        self.ask("plugin", "rollback", "swapped")
-        process.stop()
-        process = self.start()
-        self.assertEqual(self.plugin()["sha256"], hashlib.sha256(fix.read_bytes()).hexdigest())
-        process.stop()
+        self.hides_no_upgrade_in_its_window(then=lambda: self.ask("plugin", "rollback", "swapped"))
 
     def test_a_reload_makes_the_servers_own_rollback_a_thing_of_the_past(self):
         self.window = "60s"
