@@ -12,7 +12,7 @@
 namespace switchyard::host {
 
 /// All plugins of one configuration: brought up in the order of what they require of each other,
-/// ended in the reverse one. The caller's one thread.
+/// ended consumers first, by all their generations. The caller's one thread.
 class PluginSet {
 public:
   /// `config` and `services` outlive the set. Without `isolate` no plugin with
