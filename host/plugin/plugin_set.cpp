@@ -20,16 +20,23 @@ const Instance& next_of(const Generations& plugin) {
   return plugin.candidate() != nullptr ? *plugin.candidate() : plugin.serving();
 }
 
+/// False as well where either is null or has no manifest.
+bool uses(const Instance* user, const Instance* provider, bool with_optional = true) {
+  const auto* wants = user != nullptr ? user->manifest() : nullptr;
+  const auto* gives = provider != nullptr ? provider->manifest() : nullptr;
+  if (wants == nullptr || gives == nullptr) return false;
+  return std::ranges::any_of(wants->requires_, [&](const auto& required) {
+    return (with_optional || !required.optional) && provides(*gives, required.interface);
+  });
+}
+
 /// Whether a generation of `user` requires what `provider` serves with.
 bool needs(const Generations& user, const Generations& provider, bool with_optional) {
-  const auto* provided = provider.serving().manifest();
   bool found = false;
   user.each([&](const Instance& generation) {
-    if (&user == &provider || provided == nullptr || generation.manifest() == nullptr) return;
-    for (const auto& required : generation.manifest()->requires_)
-      found |= (with_optional || !required.optional) && provides(*provided, required.interface);
+    found |= uses(&generation, &provider.serving(), with_optional);
   });
-  return found;
+  return found && &user != &provider;
 }
 
 } // namespace
@@ -270,20 +277,12 @@ OrRefusal<void> no_worse(
   return {};
 }
 
-bool uses(const Manifest& consumer, const Manifest& provider) {
-  return std::ranges::any_of(consumer.requires_, [&](const auto& required) {
-    return provides(provider, required.interface);
-  });
-}
-
 /// By the generation that serves, by the one that is to follow it or by the one that may come back,
 /// of either.
 bool share_interfaces(const Generations& one, const Generations& other) {
   for (const auto* a : {&one.serving(), one.candidate(), one.warm()}) {
     for (const auto* b : {&other.serving(), other.candidate(), other.warm()}) {
-      if (a == nullptr || b == nullptr || a->manifest() == nullptr || b->manifest() == nullptr)
-        continue;
-      if (uses(*a->manifest(), *b->manifest()) || uses(*b->manifest(), *a->manifest())) return true;
+      if (uses(a, b) || uses(b, a)) return true;
     }
   }
   return false;
