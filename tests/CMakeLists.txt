@@ -3,6 +3,10 @@ include(GoogleTest)
 
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread")
   set(SWITCHYARD_SANITIZER_OPTIONS TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp)
+elseif(CMAKE_CXX_FLAGS MATCHES "-fsanitize=address")
+  # gcc 12 takes what lies before a loaded library's thread-locals for their bounds when they begin 16 bytes into a page,
+  # and the search for leaks dies there (google/sanitizers#1322). It finds them without that: the loader has allocated them.
+  set(SWITCHYARD_SANITIZER_OPTIONS ASAN_OPTIONS=intercept_tls_get_addr=0)
 endif()
 
 # Speed is the libraries' own: a test is compiled for whoever waits for the build. The sanitizers' builds have its line numbers.

@@ -191,7 +191,7 @@ endif()
 find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH)
 if(DEBIAN_PYTHON)
   switchyard_system_test(grpc_calls PYTHON ${DEBIAN_PYTHON} LABELS smoke beside)
-  if(SWITCHYARD_SANITIZER_OPTIONS) # a stack that the thread sanitizer has forgotten matches no suppression
+  if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread") # a stack that the thread sanitizer has forgotten matches no suppression
     set_property(TEST system:grpc_calls APPEND PROPERTY ENVIRONMENT ${SWITCHYARD_SANITIZER_OPTIONS}:history_size=7)
   endif()
   switchyard_system_test(stored_plugins PYTHON ${DEBIAN_PYTHON} LABELS beside)
