@@ -39,6 +39,28 @@ bool needs(const Generations& user, const Generations& provider, bool with_optio
   return found && &user != &provider;
 }
 
+/// The first interface that `user` requires and that, of `plugins`, only failed ones provide.
+std::optional<Refusal> lost_provider(const Instance& user, const auto& plugins) {
+  for (const auto& required : user.manifest()->requires_) {
+    const Instance* provider = nullptr;
+    for (const auto& plugin : plugins) {
+      const auto& next = next_of(*plugin);
+      if (next.manifest() == nullptr || !provides(*next.manifest(), required.interface)) continue;
+      if (provider == nullptr || next.state() != PluginState::Failed) provider = &next;
+    }
+    if (required.optional || provider == nullptr || provider->state() != PluginState::Failed)
+      continue;
+    return refuse(RefusalCode::ProviderFailed, user.name(), {required.interface, provider->name()});
+  }
+  return std::nullopt;
+}
+
+/// A plan among those that serve takes the provider of `user` for missing when it has failed.
+Refusal corrected(const Refusal& refusal, const Instance& user, const auto& plugins) {
+  if (refusal.code != RefusalCode::ProviderMissing) return refusal;
+  return lost_provider(user, plugins).value_or(refusal);
+}
+
 } // namespace
 
 struct PluginSet::State {
@@ -162,25 +184,9 @@ struct PluginSet::State {
     order = std::move(planned.start);
   }
 
-  /// The first interface that `plugin` requires of one that has failed since the plan was made.
-  [[nodiscard]] std::optional<Refusal> lost_provider(std::size_t plugin) const {
-    for (const auto& required : serving(plugin).manifest()->requires_) {
-      if (required.optional) continue;
-      for (const auto at : order) {
-        if (failed(at) && provides(*serving(at).manifest(), required.interface)) {
-          return refuse(
-              RefusalCode::ProviderFailed,
-              plugins[plugin]->name(),
-              {required.interface, plugins[at]->name()});
-        }
-      }
-    }
-    return std::nullopt;
-  }
-
   void launch() {
     for (const auto plugin : order) {
-      if (const auto refusal = lost_provider(plugin)) {
+      if (const auto refusal = lost_provider(serving(plugin), plugins)) {
         refused(plugin, *refusal);
       } else if (const auto launched = serving(plugin).launch(); !launched) {
         refusals.push_back(launched.error());
@@ -335,7 +341,8 @@ OrRefusal<void> PluginSet::fits(const Generations& plugin) const {
   const auto among = [&](const std::vector<const Manifest*>& before) {
     return no_worse(s.config, before, s.with_candidate(before, plugin));
   };
-  if (auto now = among(s.manifests_in_use()); !now) return now;
+  if (const auto now = among(s.manifests_in_use()); !now)
+    return corrected(now.error(), *plugin.candidate(), s.plugins);
   for (std::size_t at = 0; at < s.plugins.size(); ++at) {
     const auto* warm = s.plugins[at]->warm();
     if (warm == nullptr) continue;
@@ -398,7 +405,7 @@ OrRefusal<PluginSet::Succession> PluginSet::fits(const Config& next) const {
     const auto& user = *plugins[problem.plugin];
     if (user.candidate() != nullptr || added(known, {problem}) != nullptr ||
         !std::ranges::all_of(manifests[problem.plugin]->requires_, is_in_the_file))
-      return problem.refusal;
+      return corrected(problem.refusal, next_of(user), plugins);
   }
   for (const auto at : planned.start)
     succession.order.push_back(plugins[at]);

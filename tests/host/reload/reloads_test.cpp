@@ -181,9 +181,9 @@ TEST_F(Reloading, IsNotKeptBackByAUserThatHasLostItsProvider) {
   EXPECT_THAT(said, Contains(HasSubstr("plugin clock does not serve")));
 
   write({{"clock", "clock"}, {"alarm", "alarm_well", Pin::Yes}}); // which could not start
-  EXPECT_THAT(reload(), HasSubstr("requires test.clock/1"));
+  EXPECT_THAT(reload(), HasSubstr("requires test.clock/1 of plugin clock, which does not serve"));
   write({{"alarm", "alarm_well"}, {"one", "one"}}); // nor could the next server
-  EXPECT_THAT(reload(), HasSubstr("requires test.clock/1"));
+  EXPECT_THAT(reload(), HasSubstr("requires test.clock/1, which no plugin in"));
 }
 
 TEST_F(Reloading, WarnsOfWhatANewVersionLacks) {

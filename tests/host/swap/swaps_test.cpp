@@ -320,6 +320,15 @@ TEST_F(Swapping, ASecondProviderThatIsRefusedTakesNoUserWithIt) {
   EXPECT_EQ(plugin("alarm_well").serving().state(), PluginState::Serving);
 }
 
+TEST_F(Swapping, NamesTheProviderThatAUserWaitsFor) {
+  start({"no_table", "alarm_well"}, 2);
+  EXPECT_EQ(
+      answer(swaps->swap("alarm_well", "")),
+      "plugin alarm_well: requires test.clock/1 of plugin no_table, which does not serve");
+  EXPECT_EQ(answer(swaps->swap("no_table", yard.put("clock"))), "");
+  EXPECT_EQ(answer(swaps->swap("alarm_well", "")), "");
+}
+
 TEST_F(Swapping, NobodyPinsAProviderThatDoesNotServe) {
   start({"no_table", "alarm_optional_pin"}, 1);
   EXPECT_EQ(answer(swaps->swap("no_table", yard.put("clock"))), "");
