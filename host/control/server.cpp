@@ -49,7 +49,7 @@ bool has_gone(int descriptor) {
 
 ControlReply answer(std::string_view request, const ControlServer::Dispatch& dispatch) {
   boost::system::error_code malformed;
-  const auto value = json::parse(request, malformed);
+  const auto value = json::parse(request, malformed, {}, {.allow_invalid_utf8 = true}); // paths
   if (malformed || !value.is_object()) return failure("the request is no JSON object");
   return dispatch(value.get_object());
 }

@@ -18,6 +18,8 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/json/array.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <spdlog/spdlog.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -71,9 +73,27 @@ bool is_same(const std::string& one, const std::string& other) {
   return !gone && named == fs::absolute(other, gone).lexically_normal();
 }
 
+/// Where a request names the configuration that it means: the "file" of any command but a reload is
+/// its own, or a plugin's.
+std::string_view key_of_config(const json::object& request) {
+  return text(request, "command") == "reload" ? "file" : "served_file";
+}
+
+bool is_utf8(const json::array& values) {
+  boost::system::error_code invalid;
+  static_cast<void>(json::parse(json::serialize(values), invalid));
+  return !invalid;
+}
+
 /// Whoever has meant `"dry_run": "true"` is not to get what happens without it.
 std::optional<std::string> mistaken(const json::object& request) {
   const auto command = text(request, "command");
+  for (const auto& member : request) { // paths that the host follows are bytes
+    const std::string key{member.key()};
+    const bool is_path =
+        key == key_of_config(request) || (key == "library" && command.starts_with("plugin."));
+    if (!is_path && !is_utf8({key, member.value()})) return '"' + key + "\" takes UTF-8";
+  }
   if (command != "reload" && !command.starts_with("plugin.") && !command.starts_with("cluster."))
     return std::nullopt;
   for (const std::string key : {"dry_run", "keep", "discard", "or_later", "voter"}) {
@@ -92,9 +112,8 @@ std::optional<std::string> mistaken(const json::object& request) {
   return std::nullopt;
 }
 
-/// The "file" of any command but a reload is its own, or a plugin's.
 bool is_about(const json::object& request, const Config& config) {
-  const auto asked = text(request, text(request, "command") == "reload" ? "file" : "served_file");
+  const auto asked = text(request, key_of_config(request));
   return asked.empty() || is_same(asked, config.file);
 }
 
@@ -172,8 +191,11 @@ ControlReply answer(
     if (auto last = swaps.last(name); !last.empty()) (*plugin)["last_swap"] = std::move(last);
     return json::object{{"plugin", std::move(*plugin)}};
   }
-  if (command.find('.') != std::string::npos && !command.starts_with("plugin."))
-    return plugins.answer(command, request);
+  if (command.find('.') != std::string::npos && !command.starts_with("plugin.")) {
+    auto passed_on = request;
+    passed_on.erase(key_of_config(request));
+    return plugins.answer(command, passed_on);
+  }
   return failure("this server does not know the command '" + command + "'");
 }
 

@@ -17,7 +17,7 @@ import unittest.mock
 import wire
 from certificates import Authority, client_context
 from process import freeze, settles
-from server import SANITIZED, Server, command, configuration
+from server import PLUGINS, SANITIZED, Server, command, configuration
 from wire import GO_AWAY, RPC, TLS, Closed, Refused, Yamux
 
 SOURCE = "127.0.0.66"
@@ -594,6 +594,12 @@ class ControlSocket(unittest.TestCase):
                 self.assertIn('takes no "dry_run"', server.ask(without_plan, name="netrpc", dry_run=True)["error"])
             self.assertIn("is empty", command("plugin", "swap", "netrpc", "", "--socket", server.socket, expected=2))
             self.assertEqual(server.status()["plugins"][0]["generation"], 1)
+
+    def test_takes_paths_that_are_not_utf8(self):
+        with tempfile.TemporaryDirectory(prefix=os.fsdecode(b"sy-caf\xe9-")) as scratch, Server() as server:
+            shutil.copy(PLUGINS / "netrpc.so", scratch)
+            command("plugin", "swap", "netrpc", f"{scratch}/netrpc.so", "--socket", server.socket)
+            self.assertIn('"name" takes UTF-8', command("plugin", "why", os.fsdecode(b"caf\xe9"), "--socket", server.socket, expected=1))
 
     def test_a_reload_of_another_file_is_refused_without_a_working_directory(self):
         with Server(under=["sh", "-c", 'cd "$(mktemp -d)" && rmdir "$PWD" && exec "$@"', "sh"]) as server:
