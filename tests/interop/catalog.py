@@ -371,6 +371,8 @@ class Catalog(Clustered):
         error, answer = self.speaker(old).call("KVS.Get", pack({"Key": "any"}))
         self.assertIn(error or answer["Entries"][0]["Value"], ("No cluster leader", b"after"))
         self.assertGreater(self.ask(old, "KVS.Get", {"Key": "any", "AllowStale": True})["LastContact"], 0)
+        error, leader = self.speaker(old).call("Status.Leader", pack({}))
+        self.assertIn(error or leader.decode(), ("No cluster leader", "", *(other.at for other in others)))
 
     def passed_to_a_frozen_leader(self, method, request, meanwhile=lambda follower: None):
         members = self.cluster(3)

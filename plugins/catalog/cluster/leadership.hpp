@@ -68,13 +68,15 @@ public:
     return leads;
   }
 
-  /// ready(), and raft would tell of the end of that: while it is swapped, the others may elect one
-  /// of them and write.
-  [[nodiscard]] bool surely_ready() const {
-    if (!ready()) return false;
+  /// This server was told that it leads, and raft would not tell of the end of that: while it is
+  /// swapped, the others may elect one of them and write.
+  [[nodiscard]] bool in_doubt() const {
+    make_sure();
     const std::lock_guard lock{mutex_};
-    return !in_doubt_;
+    return in_doubt_;
   }
+
+  [[nodiscard]] bool surely_ready() const { return ready() && !in_doubt(); }
 
   [[nodiscard]] Leader leader() const {
     const std::lock_guard lock{mutex_};

@@ -11,6 +11,10 @@ namespace {
 void leader(Server& server, const CallPointer& call, const consul::DCSpecificRequest& request) {
   if (!is_here(server, call, request.datacenter)) return;
   const auto& told = server.leadership(); // between two commands, of which one may take long
+  if (told.in_doubt()) {
+    return server.router().again_here(
+        call, [&server](const CallPointer& at) { leader(server, at, {}); });
+  }
   const auto other = told.ever() ? server.router().other_leader() : std::string{};
   reply_string(*call, other.empty() ? told.leader().address : other);
 }
