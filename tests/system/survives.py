@@ -149,6 +149,22 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_nor_one_that_the_file_has_come_to_name_meanwhile(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        begin_canary(self, self.other)
+        self.write(library=self.other)
+        self.ask("reload", "--keep", "--or-later")
+        self.ask("plugin", "rollback", "swapped")
+        process.wait_for_line(r"\breloaded ")
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], before)
+        self.swap()
+        self.assertNotEqual(self.plugin()["sha256"], before, "when the operator says so")
+        process.stop()
+
     def test_nor_one_of_these_whose_trial_the_server_has_not_outlived(self):
         process = self.start()
         before = self.plugin()["sha256"]
