@@ -265,7 +265,7 @@ public:
   /// Returns when the server, which has started, has drained, or has had the time to.
   void run() {
     for (const auto& plugin : server_.plugins().plugins()) {
-      if (plugin->serving().state() == PluginState::Serving) records_->started(plugin->name());
+      if (plugin->serving().state() == PluginState::Serving) records_->started(*plugin);
     }
     const SwapSurroundings plugins{
         context_,

@@ -236,9 +236,13 @@ void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& pr
       "; if that is in the way, move " + data_dir_ + "/swapped.json aside");
 }
 
-void SwapRecords::started(std::string_view plugin) {
-  if (unused_.contains(plugin)) discard(plugin);
-  if (installed_.contains(plugin)) named(plugin);
+void SwapRecords::started(const Generations& plugin) {
+  const auto& name = plugin.name();
+  if (unused_.contains(name)) discard(name);
+  if (installed_.contains(name)) named(name);
+  const auto found = records_.find(name);
+  if (found != records_.end() && !judge_copy(in_use(found->second), plugin.config()))
+    signed_anew(plugin.serving());
 }
 
 std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
@@ -292,8 +296,10 @@ void SwapRecords::on_trial(
   auto trial = keep(fresh, configured);
   auto known = records_.find(plugin.name());
   untried_[plugin.name()] = known == records_.end() ? std::nullopt : std::optional{known->second};
+  // Also where the record has it: that makes its copy anew, which may have gone.
+  auto outgoing = keep_outgoing(before, table, configured);
   if (known == records_.end() || in_use(known->second).sha256 != before.sha256()) {
-    SwapRecord record{.now = keep_outgoing(before, table, configured), .before = {}};
+    SwapRecord record{.now = std::move(outgoing), .before = {}};
     record.now.configured = plugin.config().swapped.empty();
     known = records_.insert_or_assign(plugin.name(), std::move(record)).first;
   }

@@ -58,7 +58,8 @@ public:
 
   /// The server has started and `plugin` serves: what overlay() has not used is forgotten. Not
   /// before, for what kept it from that may have kept the server from starting, and be mended.
-  void started(std::string_view plugin);
+  /// A copy of what serves that no start would take, after a change of keys say, is made anew.
+  void started(const Generations& plugin);
 
   /// A process before this one has crashed. A sentence about what that leads to, if to anything.
   [[nodiscard]] std::optional<std::string> crashed(const CrashRecord& crash);

@@ -2,6 +2,7 @@
 """What outlives the process of versions that were swapped in."""
 
 import hashlib
+import shutil
 import signal
 import unittest
 
@@ -146,6 +147,19 @@ class Swapped(VersionCase):
         self.install(self.other, self.good.name)
         self.ask("plugin", "rollback", "swapped")
         self.ask("reload", "--keep")
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
+    def test_nor_one_behind_a_version_whose_copy_had_gone(self):
+        process = self.start()
+        self.install(self.other, self.good.name)
+        self.swap()
+        before = self.plugin()["sha256"]
+        shutil.rmtree(self.directory / "data/kept")
+        self.install(self.another("third.so"), self.good.name)
+        begin_canary(self)
+        process.kill()
+        process = self.start()
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 

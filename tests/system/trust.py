@@ -76,6 +76,24 @@ class Trust(VersionCase):
         self.ask("plugin", "rollback", "swapped")
         process.stop()
 
+    def test_and_one_that_was_signed_anew_while_no_server_ran(self):
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        self.install(self.other, self.good.name)
+        self.sign_all_with_a_new_key()
+        self.ask("reload")
+        last = self.plugin()["sha256"]
+        process.stop()
+        key, trusted = self.trust_a_new_key()
+        command("plugin", "sign", self.good, "--key", key)
+        self.start().stop()
+        self.install(self.sound, self.good.name)  # an upgrade that is not signed
+        self.write(host={"trusted_keys": [str(trusted)], "on_plugin_failure": "continue"})
+        process = self.start()
+        self.ask("plugin", "rollback", "swapped")
+        self.assertEqual(self.plugin()["sha256"], last)
+        process.stop()
+
     def test_and_one_that_was_swapped_in_before_there_were_keys(self):
         self.write()
         process = self.start()
