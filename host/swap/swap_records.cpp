@@ -38,6 +38,11 @@ std::string times(std::uint32_t count) {
   return std::to_string(count) + (count == 1 ? " time" : " times");
 }
 
+/// And not just out of reach for the moment.
+bool is_gone(const std::string& file) {
+  return ::access(file.c_str(), F_OK) != 0 && errno == ENOENT;
+}
+
 /// The version that the next start uses.
 const KeptVersion& in_use(const SwapRecord& record) {
   return record.quarantined ? *record.before : record.now;
@@ -175,9 +180,10 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
       installed_.insert(plugin.name);
       continue;
     }
-    const auto own = sha256_of(host::source_of(config.host, plugin));
+    const auto file = host::source_of(config.host, plugin);
+    const auto own = sha256_of(file);
     if (in_place(record).empty()) { // what it says of the version before is of another one's
-      if (own && *own != record.now.sha256) unused_.insert(plugin.name);
+      if (own ? *own != record.now.sha256 : is_gone(file)) unused_.insert(plugin.name);
       continue;
     }
     const auto used = about(plugin.name, in_use(record));
@@ -417,8 +423,7 @@ OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {
   const auto version = *found->second.before;
   if (found->second.one_way)
     return refuse(RefusalCode::NoWayBack, plugin, {version.version, found->second.now.version});
-  const auto gone =
-      !owed_.contains(version.copy) && ::access(version.copy.c_str(), F_OK) != 0 && errno == ENOENT;
+  const auto gone = !owed_.contains(version.copy) && is_gone(version.copy);
   if (!gone && sha256_of(version.copy).value_or(version.sha256) == version.sha256)
     return version.copy;
   found->second.before.reset();

@@ -317,14 +317,14 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], after)
         process.stop()
 
-    def test_is_gone_back_to_from_an_upgrade_that_fails_at_the_start(self):
+    def is_gone_back_to_from(self, upgrade):
         self.write(host={"on_plugin_failure": "continue"})
         process = self.start()
         self.install(self.other, self.good.name)
         self.swap()
         last = self.plugin()["sha256"]
         process.stop()
-        self.install(self.directory / "swapped_fail_in_init.so", self.good.name)
+        upgrade()
         process = self.start()
         self.ask("plugin", "rollback", "swapped")
         self.assertEqual(self.plugin()["sha256"], last)
@@ -332,6 +332,12 @@ class Swapped(VersionCase):
         process = self.start()
         self.assertEqual((self.plugin()["sha256"], self.says()), (last, b"good\n"))
         process.stop()
+
+    def test_is_gone_back_to_from_an_upgrade_that_fails_at_the_start(self):
+        self.is_gone_back_to_from(lambda: self.install(self.directory / "swapped_fail_in_init.so", self.good.name))
+
+    def test_and_from_one_that_has_taken_the_file_away(self):
+        self.is_gone_back_to_from(self.good.unlink)
 
     def test_is_said_to_go_with_the_name_of_its_plugin(self):
         process = self.start()
