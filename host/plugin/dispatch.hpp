@@ -20,13 +20,13 @@ struct Destination {
 
 /// A generation that gets a share of the new connections of the one that serves.
 struct Diversion {
-  Diversion(std::size_t of, const Instance& to, std::uint32_t percent) noexcept
-      : plugin{of}, canary{to}, share{percent} {}
+  Diversion(std::size_t of, const Instance& to, std::uint32_t percent);
 
   const std::size_t plugin; ///< as Route::plugin
   const Instance& canary;
-  const std::uint32_t share;                     ///< of a hundred
-  mutable std::atomic<std::uint64_t> offered{0}; ///< connections that it could have got
+  const std::uint32_t share; ///< of a hundred
+  /// Connections that it could have got, for each protocol of its manifest.
+  mutable std::vector<std::atomic<std::uint64_t>> offered;
 };
 
 /// Where connections go: what a loop looks up. Immutable; a swap makes another one. The
@@ -37,7 +37,7 @@ struct Dispatch {
   std::forward_list<Diversion> diversions; ///< empty but during a canary
 
   /// Of the next connection that comes by `route`, one of `routes`. A canary gets the first one of
-  /// a protocol that it has too, and from then on its share, evenly spread. Any thread.
+  /// each protocol that it has too, and from then on its share, evenly spread. Any thread.
   [[nodiscard]] Destination next(const Route& route) const noexcept;
 };
 

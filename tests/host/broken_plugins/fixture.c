@@ -18,6 +18,8 @@
 #endif
 #if defined(TAG)
 #define PROTOCOLS ",\"protocols\":[{\"name\":\"" FIXTURE_ID "\",\"tag\":" TAG "}]"
+#elif defined(TWO_PROTOCOLS)
+#define PROTOCOLS ",\"protocols\":[{\"name\":\"test.a\"},{\"name\":\"test.b\"}]"
 #elif defined(ALPN)
 #define PROTOCOLS ",\"protocols\":[{\"name\":\"" FIXTURE_ID "\",\"alpn\":\"" ALPN "\"}]"
 #elif defined(NAME)

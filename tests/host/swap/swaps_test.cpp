@@ -74,11 +74,11 @@ protected:
     return json::serialize(swaps->last(name));
   }
 
-  /// Swaps "tag_64" for itself, up to where its canary has begun and has not been looked at.
-  ControlReply begin_canary(const CanaryTerms& terms) {
-    auto reply = swaps->swap("tag_64", "", terms);
+  /// Swaps a plugin for itself, up to where its canary has begun and has not been looked at.
+  ControlReply begin_canary(const CanaryTerms& terms, const std::string& name = "tag_64") {
+    auto reply = swaps->swap(name, "", terms);
     run_until(*context, [&] {
-      const auto* candidate = plugin("tag_64").candidate();
+      const auto* candidate = plugin(name).candidate();
       return reply.ended() || (candidate != nullptr && candidate->share() != 0);
     });
     return reply;
@@ -543,6 +543,17 @@ TEST_F(Swapping, FlipsACanaryThatHasLastedItsTime) {
       std::vector(phases.end() - 4, phases.end()),
       ElementsAre("healthy", "canary begun", "canary passed", "flipped"));
   EXPECT_EQ(destinations(4), "2222");
+}
+
+TEST_F(Swapping, GivesACanaryItsShareOfEachProtocol) {
+  start({"two_protocols"});
+  static_cast<void>(begin_canary({50, 1h}, "two_protocols"));
+  const auto& dispatch = *set->dispatch();
+  std::string all;
+  for (const auto* protocol : {"test.a", "test.b", "test.a", "test.b"})
+    all += std::to_string(
+        dispatch.next(*dispatch.routes.by_protocol(protocol)).generation.generation());
+  EXPECT_EQ(all, "2211");
 }
 
 TEST_F(Swapping, JudgesACanaryAtItsEndByHoweverFew) {
