@@ -268,13 +268,15 @@ const Problem* added(const std::vector<Problem>& before, const std::vector<Probl
   return nullptr;
 }
 
-/// Refuses what is wrong with routes and requirements `after`, and was not `before`.
+/// Refuses what is wrong with routes and requirements `after`, and was not `before`. The two differ
+/// in one plugin.
 OrRefusal<void> no_worse(
     const Config& config,
     std::span<const Manifest* const> before,
     std::span<const Manifest* const> after) {
   const auto routes = make_routes(config, before).problems;
-  const auto next_routes = make_routes(config, after).problems;
+  const auto changed = std::ranges::mismatch(before, after).in1 - before.begin();
+  const auto next_routes = make_routes(config, after, static_cast<std::size_t>(changed)).problems;
   if (const auto* problem = added(routes, next_routes)) return problem->refusal;
   const std::vector<bool> none(before.size());
   const auto order = start_order(config, before, none).problems;

@@ -2,6 +2,7 @@
 #include <proto/sniff/tag.hpp>
 
 #include <algorithm>
+#include <numeric>
 
 namespace switchyard::host {
 namespace {
@@ -135,10 +136,17 @@ const Route* RouteTable::by_protocol(std::string_view protocol) const noexcept {
   return found == routes_.end() ? nullptr : &*found;
 }
 
-Routing make_routes(const Config& config, std::span<const Manifest* const> manifests) {
+Routing make_routes(
+    const Config& config,
+    std::span<const Manifest* const> manifests,
+    std::optional<std::size_t> newcomer) {
+  std::vector<std::size_t> numbers(manifests.size());
+  std::iota(numbers.begin(), numbers.end(), std::size_t{0});
+  std::ranges::stable_partition(numbers, [&](std::size_t number) { return number != newcomer; });
+
   Routing routing;
   std::vector<Route> all;
-  for (std::size_t number = 0; number < manifests.size(); ++number) {
+  for (const auto number : numbers) {
     if (manifests[number] == nullptr) continue;
     auto routes = routes_of(config, number, *manifests[number]);
     if (!routes) {

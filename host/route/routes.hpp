@@ -72,7 +72,11 @@ struct Routing {
 /// Who gets what: manifests with the overrides of plugins.toml. Pure. `manifests` is parallel to
 /// `config.plugins`; null for a plugin that has no say. A plugin that claims what an earlier one
 /// has, or what nobody can have, is named in a problem and gets no route at all. Listeners are
-/// checked against the protocols that are left.
-[[nodiscard]] Routing make_routes(const Config& config, std::span<const Manifest* const> manifests);
+/// checked against the protocols that are left. A `newcomer` counts as the last, wherever it
+/// stands.
+[[nodiscard]] Routing make_routes(
+    const Config& config,
+    std::span<const Manifest* const> manifests,
+    std::optional<std::size_t> newcomer = {});
 
 } // namespace switchyard::host

@@ -417,7 +417,7 @@ TEST_F(Swapping, LeavesTheOldOneServingWhateverTheNewOneDoes) {
       {"fail_in_start", "plugin one: start() failed: port 53 is taken"},
       {"fail_in_activate", "plugin one: activate() failed: no peer answers"},
       {"hang_in_health", "plugin one: health() did not return within 4 s"},
-      {"tag_64_too", "is taken by protocol test.tag_64_too of plugin one"},
+      {"tag_64_too", "is taken by protocol test.tag_64 of plugin tag_64"},
       {"old_abi", "was built for switchyard ABI 0.0"},
   };
 
