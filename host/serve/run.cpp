@@ -384,13 +384,14 @@ private:
   }
 
   /// A reload that nobody waits for, and that nobody can be asked about: swapped versions stay.
-  void hang_up(bool postponed = false) {
+  /// `said` is what it was last said to wait for.
+  void hang_up(const std::string& said = {}) {
     const auto waits = reload_waits();
     if (!waits) return static_cast<void>(reloads_->reload(Swapped::Keep, false));
-    if (!postponed) log_->info("reload waits: {}", *waits);
+    if (*waits != said) log_->info("reload waits: {}", *waits);
     postponed_.expires_after(kPostponed);
-    postponed_.async_wait([this](boost::system::error_code again) {
-      if (!again) hang_up(true);
+    postponed_.async_wait([this, why = *waits](boost::system::error_code again) {
+      if (!again) hang_up(why);
     });
   }
 

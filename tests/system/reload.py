@@ -513,6 +513,15 @@ class Refuses(Reload):
         self.server.wait_for_line(r"\breloaded ")
         self.assertIn("is loaded", command("reload", "--keep", "--or-later", *socket))
 
+    def test_and_says_when_it_waits_for_something_else(self):
+        socket = "--socket", self.server.socket
+        Canary(self, self.server, "swapped", version("swapped_good"), 1)
+        command("reload", "--keep", "--or-later", *socket)
+        self.server.wait_for_line("reload waits: plugin swapped is being swapped")
+        Canary(self, self.server, "netrpc", version("netrpc"), 1)
+        command("plugin", "rollback", "--canary", "swapped", *socket)
+        self.server.wait_for_line("reload waits: plugin netrpc is being swapped")
+
     def test_by_signal_as_well(self):
         self.write(self.server, plugins=swapped("fail_in_init"))
         self.server.signal(signal.SIGHUP)
