@@ -219,6 +219,20 @@ class Follows(Reload):
         with wire.dial(server.address) as connection:
             wire.call(connection, wire.request(1, "Answer.Now"), wire.response(1, "Answer.Now"), bytes([wire.RPC]))
 
+    def test_whose_first_attempt_does_not_count_against_the_cap(self):
+        install(version("answerer"), "answers.so")
+        answerer = {"answerer": {"library": directory / "answers.so"}}
+        server = self.start(swap={"generations": 2}, plugins={**NETRPC, **answerer})
+        install(version("answerer_without_call"), "answers.so")
+        self.write(server, plugins={"netrpc": {"library": version("netrpc_next")}, **answerer})
+        self.assertIn("but plugin answerer stays", command("reload", "--socket", server.socket))
+        self.assertEqual(self.plugins(server)["netrpc"]["version"], "0.2.0")
+
+    def test_limits_that_hold_for_the_plugins_that_come_with_them(self):
+        server = self.start()
+        self.write(server, limits={"probe_timeout": "1ms"}, plugins={**NETRPC, **swapped()})
+        self.assertIn("hung its trial process", self.refused(server))
+
     def test_another_route(self):
         server = self.start()
         moved = "\n[[plugin.netrpc.route]]\nprotocol = \"netrpc.single\"\ntag = 99\n"
