@@ -1,4 +1,3 @@
-#include <host/config/parse.hpp>
 #include <host/plugin/plugin_set.hpp>
 #include <host/services/services.hpp>
 #include <host/swap/flip.hpp>
@@ -7,9 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -17,16 +14,6 @@ namespace switchyard::host {
 namespace {
 
 using enum RefusalCode;
-
-/// What the next reload or start will read of `plugin`, as far as that can be known.
-PluginConfig table_in_the_file(const Config& config, const Generations& plugin) {
-  if (std::error_code none; !std::filesystem::is_regular_file(config.file, none))
-    return plugin.config();
-  const auto next = load(config.file);
-  if (!next) return plugin.config();
-  const auto table = std::ranges::find(next->plugins, plugin.name(), &PluginConfig::name);
-  return table == next->plugins.end() ? plugin.config() : *table;
-}
 
 /// A generation that wants to let go of an interface before another provider gets its calls.
 struct Edge {
@@ -176,8 +163,7 @@ bool flip_back(const SwapSurroundings& around, Generations& plugin) {
 }
 
 void revert(const SwapSurroundings& around, Generations& plugin) {
-  const auto table = table_in_the_file(around.config, plugin);
-  put_in_place(around, plugin, around.records.taken_back(table, around.config.host));
+  put_in_place(around, plugin, around.records.taken_back(plugin.config(), around.config));
 }
 
 void commit(

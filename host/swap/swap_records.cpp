@@ -1,3 +1,4 @@
+#include <host/config/parse.hpp>
 #include <host/file/new_file.hpp>
 #include <host/file/read_directory.hpp>
 #include <host/file/read_file.hpp>
@@ -73,6 +74,15 @@ std::string configured_sha256(
     if (generation != nullptr && generation->library() == path) return generation->sha256();
   }
   return {};
+}
+
+/// The same by what `file` says now, which no reload may have read yet.
+std::string next_configured_sha256(const std::string& file, std::string_view plugin) {
+  if (std::error_code none; fs::is_other(file, none)) return {}; // a pipe would keep this thread
+  const auto next = load(file);
+  if (!next) return {};
+  const auto table = std::ranges::find(next->plugins, plugin, &PluginConfig::name);
+  return table == next->plugins.end() ? std::string{} : configured_sha256(next->host, *table);
 }
 
 /// Whether its copy is what it was, and can be `plugin`, whatever that pins.
@@ -168,7 +178,7 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
     const auto tried = *found->second.on_trial;
     sentences.push_back(
         about(plugin.name, tried) + " has not come to the end of its trial, and is not started");
-    static_cast<void>(taken_back(plugin, config.host));
+    static_cast<void>(taken_back(plugin, config));
     exchange_undone(plugin.name, tried.version);
   }
   for (auto& plugin : config.plugins) {
@@ -333,14 +343,15 @@ void SwapRecords::withdrawn(const std::string& plugin) {
   save();
 }
 
-std::string SwapRecords::taken_back(const PluginConfig& plugin, const HostConfig& host) {
+std::string SwapRecords::taken_back(const PluginConfig& plugin, const Config& config) {
   const auto former = untried_.extract(plugin.name);
   const auto found = records_.find(plugin.name);
   if (found != records_.end() && found->second.on_trial) {
     auto& record = found->second;
     // It may have been installed while it was tried, or another one in its place.
-    const auto configured = configured_sha256(host, plugin);
-    if (configured == record.on_trial->sha256) {
+    const auto configured = configured_sha256(config.host, plugin);
+    const auto& tried = record.on_trial->sha256;
+    if (configured == tried || next_configured_sha256(config.file, plugin.name) == tried) {
       record.now.configured = false;
     } else if (!configured.empty() && former) {
       record.now.configured |= !former.mapped() || in_place(*former.mapped()).empty();

@@ -76,8 +76,9 @@ public:
   void withdrawn(const std::string& plugin);
 
   /// It was not good: what was before it is in use again. Returns as committed() what is in the
-  /// place of the plugin's library: an upgrade may have exchanged that.
-  std::string taken_back(const PluginConfig& plugin, const HostConfig& host);
+  /// place of the plugin's library: an upgrade may have exchanged that, or an edit of
+  /// `config.file` that no reload has read yet.
+  std::string taken_back(const PluginConfig& plugin, const Config& config);
 
   /// Notes the `version` whose swap was taken back; empty: the operator knows what serves.
   /// Returns the note before. A plugin without a version to go back to has none.

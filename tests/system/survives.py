@@ -179,6 +179,18 @@ class Swapped(VersionCase):
         self.assertNotEqual(self.plugin()["sha256"], before, "when the operator says so")
         process.stop()
 
+    def test_nor_one_from_which_the_file_looks_away_for_a_while(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.install(self.other, self.good.name)
+        begin_canary(self)
+        self.write(library=self.another("third.so"))
+        self.ask("plugin", "rollback", "swapped")
+        self.write()
+        self.ask("reload", "--keep")
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
     def test_nor_one_of_these_whose_trial_the_server_has_not_outlived(self):
         process = self.start()
         before = self.plugin()["sha256"]
