@@ -228,11 +228,6 @@ class Follows(Reload):
         self.assertIn("but plugin answerer stays", command("reload", "--socket", server.socket))
         self.assertEqual(self.plugins(server)["netrpc"]["version"], "0.2.0")
 
-    def test_limits_that_hold_for_the_plugins_that_come_with_them(self):
-        server = self.start()
-        self.write(server, limits={"probe_timeout": "1ms"}, plugins={**NETRPC, **swapped()})
-        self.assertIn("hung its trial process", self.refused(server))
-
     def test_another_route(self):
         server = self.start()
         moved = "\n[[plugin.netrpc.route]]\nprotocol = \"netrpc.single\"\ntag = 99\n"

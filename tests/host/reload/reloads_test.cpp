@@ -41,7 +41,7 @@ struct Said {
 
 class Reloading : public testing::Test {
 protected:
-  void write(const std::vector<Said>& plugins) const {
+  void write(const std::vector<Said>& plugins, const std::string& more = {}) const {
     auto text = "[host]\ndata_dir = \"" + yard.data_dir().string() + "\"\nplugin_dir = \"" +
                 yard.plugin_dir().string() +
                 "\"\non_plugin_failure = \"continue\"\n"
@@ -52,7 +52,7 @@ protected:
       text += std::string{"[plugin."} + name + "]\nlibrary = \"" + fixture + ".so\"\n";
       if (pin == Pin::Yes) text += "sha256 = \"" + *sha256_of(library) + "\"\n";
     }
-    write_file(file, text);
+    write_file(file, text + more);
   }
 
   void start(const std::vector<Said>& plugins) {
@@ -184,6 +184,12 @@ TEST_F(Reloading, IsNotKeptBackByAUserThatHasLostItsProvider) {
   EXPECT_THAT(reload(), HasSubstr("requires test.clock/1 of plugin clock, which does not serve"));
   write({{"alarm", "alarm_well"}, {"one", "one"}}); // nor could the next server
   EXPECT_THAT(reload(), HasSubstr("requires test.clock/1, which no plugin in"));
+}
+
+TEST_F(Reloading, HoldsWhatComesToTheLimitsThatComeWithIt) {
+  start({{"one", "one"}});
+  write({{"one", "one"}, {"new", "hang_in_check"}}, "[limits]\nprobe_timeout = \"321ms\"\n");
+  EXPECT_THAT(reload(), AllOf(HasSubstr("hung its trial process"), HasSubstr("for 321 ms")));
 }
 
 TEST_F(Reloading, WarnsOfWhatANewVersionLacks) {
