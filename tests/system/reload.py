@@ -221,12 +221,12 @@ class Follows(Reload):
 
     def test_whose_first_attempt_does_not_count_against_the_cap(self):
         install(version("answerer"), "answers.so")
-        answerer = {"answerer": {"library": directory / "answers.so"}}
-        server = self.start(swap={"generations": 2}, plugins={**NETRPC, **answerer})
+        others = {**NETRPC, "answerer": {"library": directory / "answers.so"}}
+        server = self.start(swap={"generations": 2}, limits={"drain_timeout": "500ms"}, plugins={**swapped(), **others})
         install(version("answerer_without_call"), "answers.so")
-        self.write(server, plugins={"netrpc": {"library": version("netrpc_next")}, **answerer})
+        self.write(server, plugins={**swapped("hang_in_drain"), **others})  # which is slow to leave
         self.assertIn("but plugin answerer stays", command("reload", "--socket", server.socket))
-        self.assertEqual(self.plugins(server)["netrpc"]["version"], "0.2.0")
+        self.assertEqual(self.plugins(server)["swapped"]["generation"], 3)
 
     def test_another_route(self):
         server = self.start()
