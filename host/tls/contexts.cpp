@@ -1,4 +1,5 @@
 #include <host/tls/contexts.hpp>
+#include <host/tls/extensions.hpp>
 #include <host/tls/own_chain.hpp>
 #include <proto/sniff/alpn.hpp>
 
@@ -165,6 +166,10 @@ public:
              reason("it holds no private key in PEM without a password");
     if (SSL_CTX_check_private_key(context) != 1)
       return "tls.key: " + config.key + " is not the key of the certificate " + config.certificate;
+    decode_extensions(SSL_CTX_get0_certificate(context));
+    STACK_OF(X509)* chain = nullptr;
+    SSL_CTX_get0_chain_certs(context, &chain);
+    std::ranges::for_each(to_vector(chain), decode_extensions);
     return {};
   }
 
@@ -178,6 +183,7 @@ public:
              " holds a revocation list, which is not supported: only a new authority shuts a "
              "certificate out";
     }
+    std::ranges::for_each(authorities_of(context), decode_extensions);
     return {};
   }
 

@@ -1,3 +1,4 @@
+#include <host/tls/extensions.hpp>
 #include <host/tls/server_names.hpp>
 
 #include <openssl/err.h>
@@ -29,8 +30,10 @@ Bio open(std::string_view pem) {
 std::vector<Certificate> read_certificates(std::string_view pem) {
   std::vector<Certificate> certificates;
   const auto text = open(pem);
-  while (Certificate next{PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)})
+  while (Certificate next{PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)}) {
+    decode_extensions(next.get());
     certificates.push_back(std::move(next));
+  }
   ERR_clear_error(); // the end of the text is reported as an error
   return certificates;
 }
