@@ -383,9 +383,10 @@ PluginConfig Reloads::Reload::settled(PluginConfig wanted) const {
   return wanted;
 }
 
-/// The files of the keys may hold others by now, under the same names. Empty: it is trusted.
+/// By its pin, and by keys whose files may hold others by now. Empty: it is trusted.
 std::string Reloads::Reload::why_untrusted(const PluginConfig& wanted) const {
-  return wanted.trusted_keys.empty() ? std::string{} : refusal_of_file(settled(wanted));
+  if (wanted.sha256.empty() && wanted.trusted_keys.empty()) return {};
+  return refusal_of_file(settled(wanted));
 }
 
 std::string Reloads::Reload::refusal_of_file(const PluginConfig& wanted) const {

@@ -78,6 +78,18 @@ class Swapped(VersionCase):
         self.assertNotIn("(swapped)", self.ask("status"))
         process.stop()
 
+    def test_is_held_to_the_pin_of_a_file_that_names_it(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.swap(self.other)
+        after = self.plugin()["sha256"]
+        self.install(self.other, self.good.name)
+        self.write(sha256=before)
+        self.assertRegex(self.ask("reload", expected=1), f"{self.good} has sha256 {after}, but .* sha256 says {before}")
+        self.write(sha256=after)
+        self.ask("reload")
+        process.stop()
+
     def test_hides_no_upgrade_once_a_start_has_found_it_installed(self):
         process = self.start()
         self.swap(self.other)
