@@ -335,6 +335,9 @@ constexpr std::array kSentences{
         "version {} cannot go on from what {} (sha256 {}) has written: install that; or, with its "
         "data of before the swap, start the server with {}/swapped.json aside"},
     Sentence{
+        Unrecorded,
+        "this swap is one way, which the next start has to know, but {}: mend that and swap again"},
+    Sentence{
         KeptChanged,
         "has no version to go back to: the copy of {} is not what it was; swap to {} by name, if "
         "that is still there"},

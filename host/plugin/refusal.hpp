@@ -133,6 +133,7 @@ enum class RefusalCode : std::uint8_t {
   NothingToTakeBack,
   NoWayBack,
   StepBack,
+  Unrecorded,
   KeptChanged,
   NothingToCallOff,
   Count

@@ -461,8 +461,8 @@ Reloads::Reload::Fault Reloads::Reload::bring_up(Fresh& fresh) {
     if (done) done = generation.publish();
     return at(*fresh.wanted, done);
   }
-  reloads_.around.plugins.records.on_trial(*fresh.plugin, *fresh.wanted, next_.host);
-  auto done = generation.stand_by();
+  auto done = reloads_.around.plugins.records.on_trial(*fresh.plugin, *fresh.wanted, next_.host);
+  if (done) done = generation.stand_by();
   if (done && !fresh.hand_over) done = begin_work(*fresh.plugin, nullptr);
   if (done && !fresh.hand_over) done = prove(generation);
   return at(*fresh.wanted, done);
@@ -534,7 +534,7 @@ OrRefusal<void> Reloads::Reload::hand_over(Fresh& fresh) {
   auto done = begin_work(*fresh.plugin, fresh.hand_over.get());
   if (done) done = prove(*fresh.generation, fresh.hand_over->pause());
   if (done) done = fresh.hand_over->in_time(next_.swap.pause);
-  if (done) reloads_.around.plugins.records.before_flip(*fresh.plugin);
+  if (done) done = reloads_.around.plugins.records.before_flip(*fresh.plugin);
   return done;
 }
 

@@ -303,11 +303,11 @@ KeptVersion SwapRecords::keep_outgoing(
   return version;
 }
 
-void SwapRecords::on_trial(
+OrRefusal<void> SwapRecords::on_trial(
     const Generations& plugin, const PluginConfig& table, const HostConfig& host) {
   const auto& before = plugin.serving();
   const auto& fresh = *plugin.candidate();
-  if (before.state() != PluginState::Serving || before.sha256() == fresh.sha256()) return;
+  if (before.state() != PluginState::Serving || before.sha256() == fresh.sha256()) return {};
   const auto configured = configured_sha256(host, table, {&fresh, &before});
   auto trial = keep(fresh, configured);
   auto known = records_.find(plugin.name());
@@ -323,16 +323,18 @@ void SwapRecords::on_trial(
   auto& now = known->second.now;
   now.configured = now.configured && !trial.configured;
   known->second.on_trial = std::move(trial);
+  if (HandOver::one_way(before, fresh)) return save_for_one_way(plugin.name());
   save();
+  return {};
 }
 
-void SwapRecords::before_flip(const Generations& plugin) {
+OrRefusal<void> SwapRecords::before_flip(const Generations& plugin) {
   if (!untried_.contains(plugin.name()) ||
       !HandOver::one_way(plugin.serving(), *plugin.candidate()))
-    return;
+    return {};
   auto& record = records_.at(plugin.name());
   record = {.now = *record.on_trial, .before = in_use(record), .one_way = true};
-  save();
+  return save_for_one_way(plugin.name());
 }
 
 void SwapRecords::withdrawn(const std::string& plugin) {
@@ -557,8 +559,15 @@ void SwapRecords::save_again() {
   if (!unsaved_.empty()) save();
 }
 
-void SwapRecords::save() {
-  if (pretends_) return;
+/// A start that does not know of such a swap gives the new version's data to the old one.
+OrRefusal<void> SwapRecords::save_for_one_way(std::string_view plugin) {
+  if (const auto problem = save()) return refuse(RefusalCode::Unrecorded, plugin, {*problem});
+  return {};
+}
+
+/// What the disk has not taken, if anything.
+std::optional<std::string> SwapRecords::save() {
+  if (pretends_) return std::nullopt;
   auto problem = make_copies();
   if (!problem) {
     const auto file = data_dir_ + "/swapped.json";
@@ -571,6 +580,7 @@ void SwapRecords::save() {
     unsaved_.clear();
     remove_copies_unneeded();
   }
+  return problem;
 }
 
 /// A sentence of one that is still owed.

@@ -66,11 +66,14 @@ public:
 
   /// The candidate of `plugin` is about to run in this process. If it is to follow another version,
   /// it is on trial until withdrawn(), taken_back() or committed(). `table` is the plugin's in the
-  /// file that the next start reads.
-  void on_trial(const Generations& plugin, const PluginConfig& table, const HostConfig& host);
+  /// file that the next start reads. Refuses a swap that is one way when the disk does not take
+  /// this.
+  [[nodiscard]] OrRefusal<void>
+  on_trial(const Generations& plugin, const PluginConfig& table, const HostConfig& host);
 
-  /// It gets the clients next. Where that is one way, it is the version of the next start already.
-  void before_flip(const Generations& plugin);
+  /// It gets the clients next. Where that is one way, it is the version of the next start already,
+  /// or refused.
+  [[nodiscard]] OrRefusal<void> before_flip(const Generations& plugin);
 
   /// It is refused before it has had a client: all is as before on_trial().
   void withdrawn(const std::string& plugin);
@@ -142,7 +145,8 @@ private:
   [[nodiscard]] bool goes_back(const Instance& serving) const;
   [[nodiscard]] std::string plugin_in_place(std::string_view plugin) const;
   [[nodiscard]] std::string source_of(const Instance& generation) const;
-  void save();
+  [[nodiscard]] OrRefusal<void> save_for_one_way(std::string_view plugin);
+  std::optional<std::string> save();
   [[nodiscard]] std::optional<std::string> make_copies();
   void remove_copies_unneeded() const;
 

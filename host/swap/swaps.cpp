@@ -228,8 +228,11 @@ OrRefusal<void> Swaps::Swap::perform() {
     tried_ = true;
     return try_out(swaps_.around, swaps_.around.config.swap, *candidate);
   case SwapPhase::Start:
-    if (!rollback_)
-      swaps_.around.records.on_trial(plugin_, plugin_.config(), swaps_.around.config.host);
+    if (!rollback_) {
+      auto noted =
+          swaps_.around.records.on_trial(plugin_, plugin_.config(), swaps_.around.config.host);
+      if (!noted) return noted;
+    }
     return candidate->stand_by();
   case SwapPhase::Activate: return begin_work(plugin_, exclusive_ ? &hand_over_ : nullptr);
   case SwapPhase::Health: return prove_well(*candidate);
@@ -250,7 +253,7 @@ OrRefusal<void> Swaps::Swap::flip() {
   if (auto late = hand_over_.in_time(swaps_.around.config.swap.pause); !late) return late;
   // Other plugins may have been swapped since the plan, and have taken a tag or lost an interface.
   if (auto fits = swaps_.around.plugins.fits(plugin_); !fits) return fits;
-  swaps_.around.records.before_flip(plugin_);
+  if (auto noted = swaps_.around.records.before_flip(plugin_); !noted) return noted;
   losses_ = foresee_losses(plugin_, swaps_.around.plugins);
   watched_ = Clock::now();
   as_canary_ = account_of(*plugin_.candidate());

@@ -230,6 +230,19 @@ class Exclusive(unittest.TestCase):
             words[1] = self.directory / "exclusive_good.so"
             self.assertRegex(command("plugin", "swap", *words, "--dry-run", expected=1), refusal)
 
+    def test_nobody_goes_there_unless_the_disk_takes_the_record(self):
+        with self.server() as server:
+            records = server.file.with_name("data") / "swapped.json"
+            records.mkdir()
+            refusal = f"this swap is one way, .* but {records} cannot be written"
+            self.assertRegex(self.swap(server, "one_way", expected=1), refusal)
+            server.file.write_text(server.file.read_text().replace("exclusive_good.so", "exclusive_crash_in_serve.so"))  # one way too
+            self.assertRegex(command("reload", "--socket", server.socket, expected=1), refusal)
+            self.assertNotIn("exclusive takes over", server.log)
+            self.assertEqual((self.generation(server), ask(server.address)), (1, b"1\n"))
+            records.rmdir()
+            self.swap(server, "one_way")
+
     def test_neither_crashes_nor_a_rollback_lead_back_from_there(self):
         with self.server() as server:
             self.swap(server, "one_way")
