@@ -116,6 +116,7 @@ private:
   bool begin_anew_without_the_unasked(const Step& failed, const std::string& why);
   Fault read();
   Fault settle_swapped();
+  [[nodiscard]] std::string or_else(const std::string& plugin, const std::string& configured) const;
   Fault verify(const PluginConfig& wanted, bool changed);
   std::string why_it_stays(const Generations& known, const PluginConfig& wanted);
   [[nodiscard]] bool runs_as_it_does(const Generations& known, const PluginConfig& wanted) const;
@@ -137,6 +138,8 @@ private:
   void finish();
 
   [[nodiscard]] PluginSet& plugins() const { return reloads_.around.plugins.plugins; }
+
+  [[nodiscard]] SwapRecords& records() const { return reloads_.around.plugins.records; }
 
   [[nodiscard]] Config& config() const { return reloads_.around.plugins.config; }
 
@@ -265,27 +268,37 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
     if (sha256.empty()) sha256 = sha256_of(plugin.swapped).value_or(""); // it has failed
     const auto trusted = sha256_if_trusted(source_of(next_.host, *wanted), *wanted);
     const auto configured = trusted ? *trusted : std::string{};
+    const bool pinned_away = !wanted->sha256.empty() && !sha256.empty() && wanted->sha256 != sha256;
     if (trusted && configured == sha256) {
       wanted->swapped = plugin.swapped; // no generation is needed for that
       named_.push_back(plugin.name);
-    } else if (swapped_ == Swapped::Keep) {
+    } else if (swapped_ == Swapped::Keep && !pinned_away) {
       wanted->swapped = plugin.swapped;
       warnings_.push_back(
-          "plugin " + plugin.name +
-          " keeps the version that plugin swap has brought; \"switchyard plugin swap " +
-          plugin.name + "\" takes \"" + wanted->library + '"');
-    } else if (swapped_ == Swapped::Ask) {
-      const auto held = reloads_.around.plugins.records.held_against(plugin.name, configured);
+          "plugin " + plugin.name + " keeps the version that plugin swap has brought" +
+          (records().no_step_back(plugin.name, configured)
+               ? "; \"switchyard plugin swap " + plugin.name + "\" takes \"" + wanted->library + '"'
+               : ""));
+    } else if (swapped_ != Swapped::Discard) {
+      const auto to_keep = pinned_away ? "set sha256 to " + sha256 + " and reload" : "reload";
       asked.push_back(
           next_.at(wanted->place) + ": plugin." + plugin.name +
           ": plugin swap has put another version (sha256 " + sha256.substr(0, 16) +
-          "…) in the place of \"" + wanted->library +
-          "\": reload with --keep to keep it, or with --discard to take what the file says" +
-          (held ? "; " + *held : ""));
+          "…) in the place of \"" + wanted->library + "\": " + to_keep + " with --keep to keep it" +
+          or_else(plugin.name, configured));
     }
   }
   if (asked.empty()) return std::nullopt;
   return joined(asked);
+}
+
+/// The other choice of who has swapped `plugin`, whose file has the bytes `configured`.
+std::string
+Reloads::Reload::or_else(const std::string& plugin, const std::string& configured) const {
+  if (!records().no_step_back(plugin, configured))
+    return "; what the file says cannot go on from what that has written";
+  const auto held = records().held_against(plugin, configured);
+  return ", or reload with --discard to take what the file says" + (held ? "; " + *held : "");
 }
 
 Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool changed) {
@@ -338,8 +351,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   }
   fresh_.push_back({&wanted, known, &generation, joins, !changed});
   if (auto fault = at(wanted, judged)) return fault;
-  if (const auto held =
-          reloads_.around.plugins.records.held_against(wanted.name, generation.sha256()))
+  if (const auto held = records().held_against(wanted.name, generation.sha256()))
     warnings_.push_back("plugin " + wanted.name + ": " + *held);
   auto& change = change_of(wanted.name);
   change.to = generation.manifest()->version;
@@ -415,8 +427,7 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
   for (auto& fresh : fresh_) {
     auto fits = may_overlap(*fresh.generation, all, plugins_.removed, plugins());
     if (fits) fits = plan_hand_over(fresh);
-    if (fits)
-      fits = reloads_.around.plugins.records.no_step_back(fresh.name(), fresh.generation->sha256());
+    if (fits) fits = records().no_step_back(fresh.name(), fresh.generation->sha256());
     if (auto fault = at(*fresh.wanted, fits)) return fault;
     if (auto losses = foresee_losses(*fresh.plugin, plugins().dispatch()->routes, routes_))
       warnings_.push_back(*std::move(losses));
@@ -461,7 +472,7 @@ Reloads::Reload::Fault Reloads::Reload::bring_up(Fresh& fresh) {
     if (done) done = generation.publish();
     return at(*fresh.wanted, done);
   }
-  auto done = reloads_.around.plugins.records.on_trial(*fresh.plugin, *fresh.wanted, next_.host);
+  auto done = records().on_trial(*fresh.plugin, *fresh.wanted, next_.host);
   if (done) done = generation.stand_by();
   if (done && !fresh.hand_over) done = begin_work(*fresh.plugin, nullptr);
   if (done && !fresh.hand_over) done = prove(generation);
@@ -489,11 +500,9 @@ Reloads::Reload::Fault Reloads::Reload::flip() {
   leave();
   take_signatures();
   for (const auto& wanted : next_.plugins) {
-    if (auto warning = reloads_.around.plugins.records.unsigned_before(wanted))
-      warnings_.push_back(*std::move(warning));
+    if (auto warning = records().unsigned_before(wanted)) warnings_.push_back(*std::move(warning));
   }
-  if (const auto& unsaved = reloads_.around.plugins.records.unsaved(); !unsaved.empty())
-    warnings_.push_back(unsaved);
+  if (const auto& unsaved = records().unsaved(); !unsaved.empty()) warnings_.push_back(unsaved);
   return std::nullopt;
 }
 
@@ -534,7 +543,7 @@ OrRefusal<void> Reloads::Reload::hand_over(Fresh& fresh) {
   auto done = begin_work(*fresh.plugin, fresh.hand_over.get());
   if (done) done = prove(*fresh.generation, fresh.hand_over->pause());
   if (done) done = fresh.hand_over->in_time(next_.swap.pause);
-  if (done) done = reloads_.around.plugins.records.before_flip(*fresh.plugin);
+  if (done) done = records().before_flip(*fresh.plugin);
   return done;
 }
 
@@ -548,14 +557,14 @@ void Reloads::Reload::leave() {
     if (plugin.warm() != nullptr) reloads_.depart(plugin, plugin.retire());
   }
   for (const auto& name : named_) {
-    around.records.named(name);
+    records().named(name);
     auto& plugin = *plugins().find(name);
     plugin.serving().take_library(source_of(config().host, plugin.config()));
   }
   for (const auto& plugin : plugins_.removed)
-    around.records.removed(plugin);
+    records().removed(plugin);
   for (const auto& fresh : fresh_) { // it may have been taken out while no server ran
-    if (fresh.joins) around.records.added(fresh.name(), fresh.generation->sha256());
+    if (fresh.joins) records().added(fresh.name(), fresh.generation->sha256());
   }
   std::vector<Generations*> parting; // sweep() may come in between
   for (const auto& plugin : around.plugins.parting())
@@ -580,7 +589,7 @@ void Reloads::Reload::take_signatures() {
         !judge_library({wanted.name, serving.staged(), {}, signature}, wanted))
       continue;
     serving.take_signature(std::move(signature));
-    reloads_.around.plugins.records.signed_anew(serving);
+    records().signed_anew(serving);
   }
 }
 
@@ -627,7 +636,7 @@ std::string Reloads::Reload::undo(const std::string& why, const std::shared_ptr<
     }
   }
   for (const auto& fresh : fresh_)
-    reloads_.around.plugins.records.withdrawn(fresh.wanted->name);
+    records().withdrawn(fresh.wanted->name);
   return lost;
 }
 

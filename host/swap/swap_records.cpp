@@ -204,11 +204,13 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
                               : ""));
       unused_.insert(plugin.name);
     } else {
-      const auto crashes = record.quarantined && own == record.now.sha256;
-      sentences.push_back(
+      auto& said = sentences.emplace_back(
           used + " is started in the place of \"" + plugin.library + "\", as " + data_dir_ +
-          "/swapped.json says; \"switchyard plugin swap " + plugin.name + "\" goes back to that" +
-          (crashes ? ", which was quarantined for crashing the server" : ""));
+          "/swapped.json says");
+      if (no_step_back(plugin.name, own.value_or("")))
+        said += "; \"switchyard plugin swap " + plugin.name + "\" goes back to that";
+      if (record.quarantined && own == record.now.sha256)
+        said += ", which was quarantined for crashing the server";
       plugin.swapped = in_place(record);
     }
   }
@@ -240,8 +242,12 @@ OrRefusal<void> SwapRecords::no_step_back(std::string_view plugin, std::string_v
 
 void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& problems) const {
   std::string names;
+  std::string caution;
   for (const auto& plugin : config.plugins) {
     if (!plugin.swapped.empty()) names += (names.empty() ? "" : ", ") + plugin.name;
+    const auto found = records_.find(plugin.name);
+    if (plugin.swapped.empty() || found == records_.end() || !found->second.one_way) continue;
+    caution += "; but " + plugin.name + " was swapped one way, and needs its data of before then";
   }
   const auto of_a_plugin = [](const std::string& problem) {
     return problem.starts_with("plugin ");
@@ -249,7 +255,7 @@ void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& pr
   if (names.empty() || std::ranges::none_of(problems, of_a_plugin)) return;
   problems.push_back(
       "not the configured version but one that plugin swap has left is used of: " + names +
-      "; if that is in the way, move " + data_dir_ + "/swapped.json aside");
+      "; if that is in the way, move " + data_dir_ + "/swapped.json aside" + caution);
 }
 
 void SwapRecords::started(const Generations& plugin) {

@@ -299,6 +299,16 @@ class Exclusive(unittest.TestCase):
             self.assertIn("cannot go on from what", command("plugin", "rollback", "exclusive", "--socket", server.socket, expected=1))
             again.stop()
 
+    def test_nor_is_the_operator_sent_back(self):
+        with self.server() as server:
+            self.swap(server, "one_way")
+            self.assertRegex(command("reload", "--socket", server.socket, expected=1), "to keep it; what the file says cannot go on")
+            self.assertRegex(command("reload", "--keep", "--socket", server.socket), r"that plugin swap has brought\n")
+            Process.stop(server)
+            self.assertRegex(command("check", "--config", server.file), r"swapped\.json says\n")
+            server.file.write_text(server.file.read_text() + '[plugin.missing]\nlibrary = "missing.so"\n')
+            self.assertIn("aside; but exclusive was swapped one way", command("check", "--config", server.file, expected=1))
+
     def test_nor_does_it_to_take_the_plugin_out_and_in(self):
         with self.server() as server:
             self.swap(server, "one_way")

@@ -516,6 +516,21 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_and_cannot_be_kept_by_a_reload_then(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.swap(self.other)
+        after = self.plugin()["sha256"]
+        self.write(sha256=before)
+        for flags in ((), ("--keep",)):
+            self.assertRegex(self.ask("reload", *flags, expected=1), f"set sha256 to {after} and reload with --keep.*--discard")
+        self.write(sha256=after)
+        self.ask("reload", "--keep")
+        self.write(sha256=before)
+        self.ask("reload", "--discard")
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
     def test_holds_while_its_record_cannot_be_written_and_is_recorded_once_it_can(self):
         process = self.start()
         in_the_way = self.directory / "data/kept"
