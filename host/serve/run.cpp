@@ -415,6 +415,7 @@ private:
     const auto time = std::chrono::duration_cast<std::chrono::microseconds>(longest + kStopMargin);
     tell_supervisor("STOPPING=1\nEXTEND_TIMEOUT_USEC=" + std::to_string(time.count()));
     reloads_->end();
+    if (postponed_.cancel() != 0) hang_up(); // the log was to say how it ends: refused
     swaps_->end();
     // Shared with a plugin that drains too late and then tells nobody.
     server_.begin_drain([this, context = context_] { net::post(*context, [this] { drained(); }); });

@@ -531,6 +531,13 @@ class Refuses(Reload):
         command("plugin", "rollback", "--canary", "swapped", *socket)
         self.server.wait_for_line("reload waits: plugin netrpc is being swapped")
 
+    def test_or_that_the_server_stops_first(self):
+        Canary(self, self.server, "swapped", version("swapped_good"), 1)
+        command("reload", "--keep", "--or-later", "--socket", self.server.socket)
+        self.server.signal(signal.SIGTERM)
+        self.server.wait_for_line("not reloaded, everything stays as it was: the server stops")
+        self.server.wait()
+
     def test_by_signal_as_well(self):
         self.write(self.server, plugins=swapped("fail_in_init"))
         self.server.signal(signal.SIGHUP)
