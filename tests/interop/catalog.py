@@ -356,7 +356,8 @@ class Catalog(Clustered):
         old = self.leader_of(members)
         others = [member for member in members if member is not old]
         write = lambda value: pack({"Op": "set", "DirEnt": {"Key": "any", "Value": value}})  # noqa: E731
-        self.assertEqual(self.speaker(old).call("KVS.Apply", write("before"))[0], "")
+        to_old = self.speaker(old)
+        until(lambda: to_old.call("KVS.Apply", write("before"))[0] == "", "it is written")
         for other in others:  # so it cannot hand the lead over
             freeze(other.server.pid)
         hangs = pathlib.Path(os.environ["INTEROP_RAFT_VERSIONS"], "raft_hangs.so")

@@ -59,7 +59,7 @@ class Member:
             {"name": "server", "address": self.at},
             {"name": "external", "address": self.external, "protocol": "grpc.external", "tls": bool(self.tls)},
         ]
-        self.server = Server(host={"log_level": "trace"}, tls=self.tls, swap={"window": "0s"}, listeners=listeners, plugins=self.plugins, env=self.env)
+        self.server = Server(host={"log_level": "trace"}, tls=self.tls, swap={"window": "0s", "pause": "10s"}, listeners=listeners, plugins=self.plugins, env=self.env)
 
     def kill(self):
         self.speaker.close()

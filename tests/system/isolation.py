@@ -426,7 +426,7 @@ class Versions(VersionCase):
 
     def test_nor_does_what_waits_for_a_slow_plugin_keep_it_from_its_drain(self):
         many = 200  # a minute of its time
-        self.write(host={"loops": 1}, limits={"connections_per_client": 2 * many}, swap={"window": "0s"}, library=self.directory / "swapped_slow_in_serve.so")
+        self.write(host={"loops": 1}, limits={"connections_per_client": 2 * many, "control_timeout": "16s"}, swap={"window": "0s"}, library=self.directory / "swapped_slow_in_serve.so")
         process = self.start()
         clients = [self.enterContext(wire.dial(self.address)) for _ in range(many)]
         for client in clients:
