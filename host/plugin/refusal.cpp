@@ -336,7 +336,7 @@ constexpr std::array kSentences{
         "data of before the swap, start the server with {}/swapped.json aside"},
     Sentence{
         Unrecorded,
-        "this swap is one way, which the next start has to know, but {}: mend that and swap again"},
+        "this swap is one way, which the next start has to know, but {}: mend that and try again"},
     Sentence{
         KeptChanged,
         "has no version to go back to: the copy of {} is not what it was; swap to {} by name, if "

@@ -243,6 +243,24 @@ class Exclusive(unittest.TestCase):
             records.rmdir()
             self.swap(server, "one_way")
 
+    def test_nor_when_it_fails_during_the_hand_over(self):
+        with self.server() as server:
+            records, gate = server.file.with_name("data") / "swapped.json", self.directory / "counter.gate"
+            server.file.write_text(server.file.read_text().replace("exclusive_good.so", "exclusive_crash_in_serve.so"))
+            for count, words in enumerate((["reload"], ["plugin", "swap", "exclusive", self.directory / "exclusive_crash_in_serve.so"]), 1):
+                gate.touch()
+                since = len(server.lines)
+                asks = Process([BINARY, *words, "--socket", server.socket])
+                self.addCleanup(asks.kill)
+                server.wait_for_line("exclusive takes over", since)
+                records.unlink()
+                records.mkdir()
+                gate.unlink()
+                self.assertEqual(asks.wait(), 1)
+                self.assertIn("this swap is one way, ", asks.log)
+                self.assertEqual((self.generation(server), int(ask(server.address))), (1, count))
+                records.rmdir()
+
     def test_neither_crashes_nor_a_rollback_lead_back_from_there(self):
         with self.server() as server:
             self.swap(server, "one_way")

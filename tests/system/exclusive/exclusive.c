@@ -238,6 +238,12 @@ static sy_status take_over(sy_instance* self, const sy_state* state, sy_error* e
 #elif defined(SLOW_IN_TAKE_OVER)
   (void)fputs("exclusive takes over\n", stderr);
   (void)poll(NULL, 0, 1500); /* as if a log were read */
+  {                          /* and for as long as a test has a file there */
+    char gate[sizeof self->path + 8];
+    snprintf(gate, sizeof gate, "%s.gate", self->path);
+    while (access(gate, F_OK) == 0)
+      (void)poll(NULL, 0, 10);
+  }
 #elif defined(NEVER_GOES_ON)
   if (self->quiesced) return failure(error, "the disk is full");
 #endif
