@@ -116,7 +116,8 @@ private:
   bool begin_anew_without_the_unasked(const Step& failed, const std::string& why);
   Fault read();
   Fault settle_swapped();
-  [[nodiscard]] std::string or_else(const std::string& plugin, const std::string& configured) const;
+  [[nodiscard]] std::string
+  or_else(const PluginConfig& wanted, const std::string& configured) const;
   Fault verify(const PluginConfig& wanted, bool changed);
   std::string why_it_stays(const Generations& known, const PluginConfig& wanted);
   [[nodiscard]] bool runs_as_it_does(const Generations& known, const PluginConfig& wanted) const;
@@ -276,7 +277,7 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
       wanted->swapped = plugin.swapped;
       warnings_.push_back(
           "plugin " + plugin.name + " keeps the version that plugin swap has brought" +
-          (records().no_step_back(plugin.name, configured)
+          (records().why_not_back(*wanted, configured).empty()
                ? "; \"switchyard plugin swap " + plugin.name + "\" takes \"" + wanted->library + '"'
                : ""));
     } else if (swapped_ != Swapped::Discard) {
@@ -285,19 +286,19 @@ Reloads::Reload::Fault Reloads::Reload::settle_swapped() {
           next_.at(wanted->place) + ": plugin." + plugin.name +
           ": plugin swap has put another version (sha256 " + sha256.substr(0, 16) +
           "…) in the place of \"" + wanted->library + "\": " + to_keep + " with --keep to keep it" +
-          or_else(plugin.name, configured));
+          or_else(*wanted, configured));
     }
   }
   if (asked.empty()) return std::nullopt;
   return joined(asked);
 }
 
-/// The other choice of who has swapped `plugin`, whose file has the bytes `configured`.
+/// The other choice of who has swapped the plugin; its library has the bytes `configured`.
 std::string
-Reloads::Reload::or_else(const std::string& plugin, const std::string& configured) const {
-  if (!records().no_step_back(plugin, configured))
-    return "; what the file says cannot go on from what that has written";
-  const auto held = records().held_against(plugin, configured);
+Reloads::Reload::or_else(const PluginConfig& wanted, const std::string& configured) const {
+  if (const auto why = records().why_not_back(wanted, configured); !why.empty())
+    return "; what the file says " + std::string{why};
+  const auto held = records().held_against(wanted.name, configured);
   return ", or reload with --discard to take what the file says" + (held ? "; " + *held : "");
 }
 
@@ -375,15 +376,13 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
                          : refusal + "; \"switchyard check\" tells whether a restart would take it";
 }
 
-/// Its table has other keys, or names what was swapped in. Then it needs no new generation, of
-/// which exclusive plugins could not all have one.
+/// Its table has other keys, or names or pins what was swapped in. Then it needs no new generation,
+/// of which exclusive plugins could not all have one.
 bool Reloads::Reload::runs_as_it_does(const Generations& known, const PluginConfig& wanted) const {
   auto now = *std::ranges::find(config().plugins, wanted.name, &PluginConfig::name);
   now.trusted_keys = wanted.trusted_keys;
-  if (std::ranges::find(named_, wanted.name) != named_.end()) {
-    now.library = wanted.library;
-    now.sha256 = wanted.sha256;
-  }
+  if (!wanted.swapped.empty()) now.sha256 = wanted.sha256;
+  if (std::ranges::find(named_, wanted.name) != named_.end()) now.library = wanted.library;
   const auto& serving = known.serving();
   return now == wanted && serving.state() == PluginState::Serving &&
          sha256_of(source_of(next_.host, wanted)) == serving.sha256();

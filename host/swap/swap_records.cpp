@@ -207,10 +207,11 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
       auto& said = sentences.emplace_back(
           used + " is started in the place of \"" + plugin.library + "\", as " + data_dir_ +
           "/swapped.json says");
-      if (no_step_back(plugin.name, own.value_or("")))
+      if (why_not_back(plugin, own.value_or("")).empty()) {
         said += "; \"switchyard plugin swap " + plugin.name + "\" goes back to that";
-      if (record.quarantined && own == record.now.sha256)
-        said += ", which was quarantined for crashing the server";
+        if (record.quarantined && own == record.now.sha256)
+          said += ", which was quarantined for crashing the server";
+      }
       plugin.swapped = in_place(record);
     }
   }
@@ -238,6 +239,12 @@ OrRefusal<void> SwapRecords::no_step_back(std::string_view plugin, std::string_v
       RefusalCode::StepBack,
       plugin,
       {record.before->version, record.now.version, short_hash(record.now), data_dir_});
+}
+
+std::string_view
+SwapRecords::why_not_back(const PluginConfig& table, std::string_view sha256) const {
+  if (!no_step_back(table.name, sha256)) return "cannot go on from what that has written";
+  return table.sha256.empty() || table.sha256 == sha256 ? "" : "is not what its sha256 pins";
 }
 
 void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& problems) const {

@@ -52,6 +52,11 @@ public:
   [[nodiscard]] OrRefusal<void>
   no_step_back(std::string_view plugin, std::string_view sha256) const;
 
+  /// Why the library of `table`, which has `sha256`, would be refused the place of what was swapped
+  /// in: the rest of a sentence about it. Empty: nothing is known against it.
+  [[nodiscard]] std::string_view
+  why_not_back(const PluginConfig& table, std::string_view sha256) const;
+
   /// Adds to `problems`, which keep a server with the overlaid `config` from starting, how to start
   /// without what was swapped in: if anything was, and they are about plugins.
   void add_way_out(const Config& config, std::vector<std::string>& problems) const;

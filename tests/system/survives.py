@@ -525,7 +525,10 @@ class Swapped(VersionCase):
         for flags in ((), ("--keep",)):
             self.assertRegex(self.ask("reload", *flags, expected=1), f"set sha256 to {after} and reload with --keep.*--discard")
         self.write(sha256=after)
-        self.ask("reload", "--keep")
+        self.assertIn("to keep it; what the file says is not what its sha256 pins", self.ask("reload", expected=1))
+        self.assertNotIn("switchyard plugin swap", self.ask("reload", "--keep"))
+        self.assertEqual(self.plugin()["generation"], 2, "a pin of what serves needs no other")
+        self.assertNotIn("goes back", command("check", "--config", self.file))
         self.write(sha256=before)
         self.ask("reload", "--discard")
         self.assertEqual(self.plugin()["sha256"], before)
