@@ -12,7 +12,8 @@ constexpr std::string_view kTables =
     "peerings peering-secrets connect-ca-builtin config-entries nodes services checks";
 
 constexpr std::chrono::milliseconds kUnreadPause{100};
-constexpr std::chrono::milliseconds kFirstLookLimit{200}; // it counts as the pause of a swap
+/// Beyond the default of swap.pause, to which it counts: a swap that is so slow is undone.
+constexpr std::chrono::seconds kFirstLookLimit{5};
 
 } // namespace
 

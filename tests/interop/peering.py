@@ -2,7 +2,6 @@
 """Two clusters of ours share services: operators speak Debian's python3-grpcio, programs Go's net/rpc."""
 
 import base64
-import contextlib
 import concurrent.futures
 import itertools
 import json
@@ -333,22 +332,11 @@ class Tls(Peered):
         context = ssl.create_default_context(cadata=token["CA"][0])
         (member,) = here.members
         ip, port = member.external.split(":")
-        shake = lambda: wire.handshake(wire.dial((ip, int(port))), context, None, token["ServerName"]).close()  # noqa: E731
-
-        def shakes():
-            with contextlib.suppress(wire.Refused):
-                return shake() is None
-
-        judged = 0
+        callers = Callers(lambda: wire.handshake(wire.dial((ip, int(port))), context, None, token["ServerName"]).close(), threads=2)
         for _ in range(20):
-            until(shakes, "its certificate is in place")
-            callers = Callers(shake, threads=2)
-            said = command("plugin", "swap", "peering", "--json", "--socket", member.server.socket)
-            errors = callers.end()
-            if json.loads(said.splitlines()[-1])["pause_us"] < 200_000:  # no longer does it wait for its certificate
-                self.assertEqual(errors, [])
-                judged += callers.calls
-        self.assertGreater(judged, 0)
+            command("plugin", "swap", "peering", "--socket", member.server.socket)
+        self.assertEqual(callers.end(), [])
+        self.assertGreater(callers.calls, 0)
 
 
 class Failures(Peered):
