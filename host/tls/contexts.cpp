@@ -44,8 +44,11 @@ ssl_ctx_st* new_context(const SSL_METHOD* method) {
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_default_passwd_cb(context, &no_password);
-  // One record a read: a peer that sends nothing but key updates would keep the loop in SSL_read.
+  // A key update ends a read: a peer that sends nothing else would keep the loop in SSL_read.
   SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
+  // Peers are shown what the file has, as by Go. Otherwise every handshake verifies the own
+  // certificate to find its authority, and has the peer decode that too.
+  SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_mode(
       context,
       SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |

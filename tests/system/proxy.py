@@ -300,7 +300,7 @@ class Tls(unittest.TestCase):
     def test_a_certificate_that_is_not_trusted(self):
         for way in ("--tls", "--tag-tls"):
             self.expect(
-                f"TLS handshake with {self.target} failed: self-signed certificate in certificate chain",
+                f"TLS handshake with {self.target} failed: unable to get local issuer certificate",
                 way, "--ca", self.stranger.certificate, *self.identity,
             )  # fmt: skip
 

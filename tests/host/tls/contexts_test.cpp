@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <openssl/ec.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <sys/socket.h>
 #include <tests/host/tls/certificates.hpp>
 #include <tests/host/tls/handshake.hpp>
@@ -226,6 +227,18 @@ TEST_F(Tls, TrustsTheRootsItIsGivenAndNoOthers) {
     TlsSession client{context.get(), pair.ends[1], TlsSession::Role::Client};
     EXPECT_EQ(shake_hands(server, client).second, accepted ? Step::Done : Step::Failed);
   }
+}
+
+TEST_F(Tls, ShowsWhatTheFileHasAndNoAuthorityBesides) {
+  const auto contexts = load();
+  const Pair pair;
+  TlsSession server{contexts->server(ServerTls::Native), pair.ends[0], TlsSession::Role::Server};
+  const std::unique_ptr<SSL, decltype(&SSL_free)> client{
+      SSL_new(contexts->client(true)), &SSL_free};
+  SSL_set_fd(client.get(), pair.ends[1]);
+  for (int turn = 0; turn < 3 && SSL_connect(client.get()) != 1; ++turn)
+    (void)server.handshake();
+  EXPECT_EQ(sk_X509_num(SSL_get_peer_cert_chain(client.get())), 1);
 }
 
 TEST_F(Tls, VerifiesTheNameItAskedFor) {
