@@ -92,16 +92,6 @@ Connection::Connection(ConnectionOwner& owner, ConnectionLimit::Slot slot, std::
 Connection::~Connection() = default;
 
 sy_status Connection::try_read(void* buffer, std::size_t capacity, std::size_t& transferred) {
-  const auto status = receive(buffer, capacity, transferred);
-  if (status == SY_OK && read_done_ != nullptr && tls_ != nullptr && tls_->has_pending()) {
-    // The rest of the record has left the socket, which a read in flight still waits for.
-    boost::system::error_code ignored;
-    descriptor_.cancel(ignored); // woken so, an operation looks for itself
-  }
-  return status;
-}
-
-sy_status Connection::receive(void* buffer, std::size_t capacity, std::size_t& transferred) {
   transferred = 0;
   if (within_process_) owner_.loop().share_turn();
   if (tls_ == nullptr) {
@@ -112,14 +102,25 @@ sy_status Connection::receive(void* buffer, std::size_t capacity, std::size_t& t
     if (transferred < capacity) emptied();
     return SY_OK;
   }
-  switch (tls_->read(buffer, capacity, transferred)) {
+  const auto step = tls_->read(buffer, capacity, transferred);
+  wake_for_tls();
+  switch (step) {
   case TlsSession::Step::Done:
+    if (transferred < capacity && !tls_->has_pending()) emptied();
+    return SY_OK;
   case TlsSession::Step::End: return SY_OK;
   case TlsSession::Step::WantRead: emptied(); return SY_AGAIN;
   case TlsSession::Step::WantWrite: tls_read_wants_write_ = true; return SY_AGAIN;
   case TlsSession::Step::Failed: break;
   }
   return SY_CLOSED;
+}
+
+// A read in flight may still wait for the socket, from which another operation has taken its bytes.
+void Connection::wake_for_tls() {
+  if (!read_waits_ || !tls_->has_pending()) return;
+  boost::system::error_code ignored;
+  descriptor_.cancel(ignored); // woken so, an operation looks for itself
 }
 
 // The process that has the TLS passes a client's goodbye on as a half-close, and closes the pair
@@ -160,27 +161,27 @@ sy_status Connection::read_some(void* buffer, std::size_t capacity, Done done, v
   read_buffer_ = buffer;
   read_capacity_ = capacity;
   read_cancelled_ = expired_;
-  if (expired_ || (tls_ != nullptr && tls_->has_pending())) {
-    boost::asio::post(descriptor_.get_executor(), [self = Ptr{this}] { self->readable(); });
-  } else {
-    wait_to_read();
-  }
+  wait_to_read();
   return SY_OK;
 }
 
 void Connection::wait_to_read() {
+  const bool for_room = std::exchange(tls_read_wants_write_, false);
+  if (expired_ || (!for_room && tls_ != nullptr && tls_->has_pending()))
+    return boost::asio::post(descriptor_.get_executor(), [self = Ptr{this}] { self->readable(); });
   end_polling();
-  const auto side =
-      std::exchange(tls_read_wants_write_, false) ? Descriptor::wait_write : Descriptor::wait_read;
+  read_waits_ = !for_room;
+  const auto side = for_room ? Descriptor::wait_write : Descriptor::wait_read;
   descriptor_.async_wait(side, [self = Ptr{this}](boost::system::error_code) { self->readable(); });
 }
 
 void Connection::readable() {
+  read_waits_ = false;
   if (closed_ || read_done_ == nullptr) return;
   if (read_cancelled_) return finish_read(expired_ ? SY_TIMED_OUT : SY_CANCELLED, 0);
   if (read_buffer_ == nullptr) return finish_read(SY_OK, 0);
   std::size_t transferred = 0;
-  const auto status = receive(read_buffer_, read_capacity_, transferred);
+  const auto status = try_read(read_buffer_, read_capacity_, transferred);
   if (status == SY_AGAIN) return wait_to_read();
   finish_read(status, transferred);
 }
@@ -243,7 +244,9 @@ Connection::write_tls(const sy_bytes* slices, std::size_t count, std::size_t& tr
       gathered = tls_retry_size_;
     }
     std::size_t written = 0;
-    switch (tls_->write(record.data(), gathered, written)) {
+    const auto step = tls_->write(record.data(), gathered, written);
+    wake_for_tls();
+    switch (step) {
     case TlsSession::Step::Done: break;
     case TlsSession::Step::WantRead: // the peer has sent a part of a KeyUpdate
       tls_write_wants_read_ = true;

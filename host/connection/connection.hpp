@@ -193,9 +193,9 @@ private:
   sy_status say_end();
   void end(CloseReason reason);
   [[nodiscard]] bool broke_elsewhere();
+  void wake_for_tls();
   void emptied();
   void end_polling();
-  sy_status receive(void* buffer, std::size_t capacity, std::size_t& transferred);
   void wait_to_read();
   void wait_to_write();
   void readable();
@@ -213,6 +213,7 @@ private:
   bool seized_ = false;
   bool expired_ = false;
   bool read_cancelled_ = false;
+  bool read_waits_ = false; // for bytes in the socket
   bool tls_read_wants_write_ = false;
   bool tls_write_wants_read_ = false;
   bool within_process_ = false;

@@ -1,4 +1,5 @@
 #include <host/tls/session.hpp>
+#include <host/tls/wire.hpp>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -13,6 +14,16 @@
 namespace switchyard::host {
 
 namespace {
+
+/// Bytes besides the clear ones that end a read: those of 256 records (RFC 8446, 5.2). Each costs
+/// about 2 us while others wait for the loop, also an empty one, of which OpenSSL does not tell.
+constexpr std::size_t kOverheadMax = 256 * (5 + 1 + 16);
+
+/// SSL_get_error() and reason_of_failure() judge by both.
+void forget_errors() noexcept {
+  if (ERR_peek_error() != 0) ERR_clear_error(); // which is slow even when there are none
+  errno = 0;
+}
 
 std::string reason_of_failure(const SSL* ssl, int error) {
   const long verdict = SSL_get_verify_result(ssl);
@@ -38,7 +49,9 @@ void TlsSession::Free::operator()(ssl_st* ssl) const noexcept {
 }
 
 TlsSession::TlsSession(ssl_ctx_st* context, int socket, Role role) : ssl_{SSL_new(context)} {
-  if (ssl_ == nullptr || SSL_set_fd(ssl_.get(), socket) != 1) throw std::bad_alloc{};
+  BIO* const wire = ssl_ != nullptr ? new_wire(socket) : nullptr;
+  if (wire == nullptr) throw std::bad_alloc{};
+  SSL_set_bio(ssl_.get(), wire, wire);
   if (role == Role::Server) {
     SSL_set_accept_state(ssl_.get());
   } else {
@@ -80,27 +93,38 @@ TlsSession::Step TlsSession::judge(int result) noexcept {
 }
 
 TlsSession::Step TlsSession::handshake() noexcept {
-  ERR_clear_error();
-  errno = 0;
+  forget_errors();
   return judge(SSL_do_handshake(ssl_.get()));
 }
 
 TlsSession::Step
 TlsSession::read(void* buffer, std::size_t capacity, std::size_t& transferred) noexcept {
-  ERR_clear_error();
-  errno = 0;
-  return judge(SSL_read_ex(ssl_.get(), buffer, capacity, &transferred));
+  transferred = 0;
+  if (read_failed_) return Step::Failed;
+  forget_errors();
+  auto step = Step::Done;
+  BIO* const wire = SSL_get_rbio(ssl_.get());
+  const auto limit = BIO_number_read(wire) + kOverheadMax;
+  while (step == Step::Done && BIO_number_read(wire) < limit + transferred) {
+    std::size_t count = 0;
+    auto* const room = static_cast<char*>(buffer) + transferred;
+    step = judge(SSL_read_ex(ssl_.get(), room, capacity - transferred, &count));
+    transferred += count;
+    if (transferred == capacity || !has_pending()) break;
+  }
+  read_failed_ = step == Step::Failed;
+  return transferred > 0 ? Step::Done : step;
 }
 
 TlsSession::Step
 TlsSession::write(const void* data, std::size_t size, std::size_t& transferred) noexcept {
-  ERR_clear_error();
-  errno = 0;
+  forget_errors();
   return judge(SSL_write_ex(ssl_.get(), data, size, &transferred));
 }
 
 bool TlsSession::has_pending() const noexcept {
-  return SSL_pending(ssl_.get()) > 0 || (SSL_get_shutdown(ssl_.get()) & SSL_RECEIVED_SHUTDOWN) != 0;
+  return read_failed_ || BIO_pending(SSL_get_rbio(ssl_.get())) > 0 || SSL_pending(ssl_.get()) > 0 ||
+         (SSL_get_shutdown(ssl_.get()) & SSL_RECEIVED_SHUTDOWN) != 0;
 }
 
 bool TlsSession::say_goodbye() noexcept {

@@ -11,8 +11,8 @@ struct ssl_ctx_st;
 
 namespace switchyard::host {
 
-/// One TLS conversation over a non-blocking socket; OpenSSL does the reading and writing of it.
-/// Used by one thread.
+/// One TLS conversation over a socket, which it reads and writes without blocking. Used by one
+/// thread.
 class TlsSession {
 public:
   enum class Step : std::uint8_t {
@@ -34,14 +34,16 @@ public:
 
   [[nodiscard]] Step handshake() noexcept;
 
-  /// Up to `capacity` clear bytes.
+  /// Up to `capacity` clear bytes, of the records that have come together. What is behind them,
+  /// an end or a failure, is for the next call and all after it.
   [[nodiscard]] Step read(void* buffer, std::size_t capacity, std::size_t& transferred) noexcept;
 
   /// Part of `size` bytes. After WantRead or WantWrite the next write offers the same bytes, and at
   /// least as many.
   [[nodiscard]] Step write(const void* data, std::size_t size, std::size_t& transferred) noexcept;
 
-  /// Whether read() has clear bytes, or the peer's close_notify, without asking the socket.
+  /// Whether read() has something to go on with that the socket no longer has: who waits for the
+  /// socket then, waits in vain. A handshake and a write may leave such bytes too.
   [[nodiscard]] bool has_pending() const noexcept;
 
   /// Says close_notify. False: the socket is full, and it is to be called again. A call after true
@@ -73,6 +75,7 @@ private:
   Step judge(int result) noexcept;
 
   std::unique_ptr<ssl_st, Free> ssl_;
+  bool read_failed_ = false; // asked again after an alert, OpenSSL tells of an orderly end
   std::string error_;
   std::string peer_names_; // made when first asked for
 };

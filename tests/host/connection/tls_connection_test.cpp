@@ -8,10 +8,20 @@
 #include <array>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 namespace switchyard::host {
 namespace {
+
+// RFC 8446, B.1, B.2 and B.3.5.
+constexpr char kAlert = 21;
+constexpr char kHandshake = 22;
+constexpr char kData = 23;
+constexpr std::string_view kCloseNotify{"\x01\0", 2};
+constexpr std::string_view kInternalError{"\x02\x50"};
+constexpr std::string_view kKeyUpdate{"\x18\0\0\x01\0", 5}; // update_not_requested
 
 /// Two connections of one loop that speak TLS with each other.
 struct TlsConnectionTest : testing::Test {
@@ -33,6 +43,28 @@ struct TlsConnectionTest : testing::Test {
     auto* connection = *Connection::open(fixture.owner(), pair.take(end), {});
     connection->secure(std::make_unique<TlsSession>(context, connection->socket(), role));
     return connection;
+  }
+
+  /// On the loop, as the next two.
+  void send_raw(std::string_view bytes) const {
+    EXPECT_EQ(::send(client->socket(), bytes.data(), bytes.size(), 0), std::ssize(bytes));
+  }
+
+  using Read = std::pair<sy_status, std::string>;
+
+  [[nodiscard]] Read read_at_server() const {
+    std::string text(1'000, '\0');
+    std::size_t transferred = 0;
+    const auto status = server->try_read(text.data(), text.size(), transferred);
+    return {status, text.substr(0, transferred)};
+  }
+
+  /// Whether the loop runs out of work.
+  bool comes_to_rest() {
+    int turns = 0;
+    while (turns < 100 && fixture.loop().context().poll_one() != 0)
+      ++turns;
+    return turns < 100;
   }
 
   TestCertificates files;
@@ -199,30 +231,140 @@ TEST_F(TlsConnectionTest, IsReadableAtOnceWhenOpenSslHoldsBytes) {
 
 TEST_F(TlsConnectionTest, SleepsWhileAPartOfAKeyUpdateIsMissing) {
   ClientRecords records;
-  constexpr char kHandshake = 22;
-  const std::string message{"\x18\0\0\x01\0", 5}; // update_not_requested
-  const auto send = [&](std::string_view part) {
-    const auto record = records.seal(part, kHandshake);
-    EXPECT_EQ(::send(client->socket(), record.data(), record.size(), 0), std::ssize(record));
-  };
   std::array<char, 4> buffer{};
   std::size_t transferred = 0;
   Ended written;
   fixture.run([&] {
-    send(std::string_view{message}.substr(0, 4));
+    send_raw(records.seal(kKeyUpdate.substr(0, 4), kHandshake));
     EXPECT_EQ(server->try_read(buffer.data(), buffer.size(), transferred), SY_AGAIN);
     const sy_bytes slice{"abcd", 4};
     EXPECT_EQ(server->write(&slice, 1, &Ended::done, &written), SY_OK);
-    int turns = 0;
-    while (turns < 100 && fixture.loop().context().poll_one() != 0)
-      ++turns;
-    EXPECT_LT(turns, 100);
-    send(std::string_view{message}.substr(4));
+    EXPECT_TRUE(comes_to_rest());
+    send_raw(records.seal(kKeyUpdate.substr(4), kHandshake));
   });
   EXPECT_EQ(written.wait().first, SY_OK);
   fixture.run(
       [&] { EXPECT_EQ(client->try_read(buffer.data(), buffer.size(), transferred), SY_OK); });
   EXPECT_EQ(std::string(buffer.data(), transferred), "abcd");
+}
+
+TEST_F(TlsConnectionTest, ReadsTogetherWhatHasComeTogether) {
+  ClientRecords records;
+  fixture.run([&] {
+    for (const auto* part : {"head", "er and ", "body"})
+      send_raw(records.seal(part, kData));
+    send_raw(records.seal(kCloseNotify, kAlert));
+    EXPECT_EQ(read_at_server(), Read(SY_OK, "header and body"));
+    EXPECT_EQ(read_at_server(), Read(SY_OK, ""));
+  });
+}
+
+TEST_F(TlsConnectionTest, LeavesTheRestOfManyRecordsForAnotherTurn) {
+  ClientRecords records;
+  std::string many;
+  for (int count = 0; count < 300; ++count)
+    many += records.seal("x", kData);
+  Ended waited;
+  fixture.run([&] {
+    send_raw(many);
+    EXPECT_EQ(read_at_server(), Read(SY_OK, std::string(256, 'x')));
+    EXPECT_EQ(server->wait_readable(&Ended::done, &waited), SY_OK);
+  });
+  EXPECT_EQ(waited.wait().first, SY_OK);
+  fixture.run([&] { EXPECT_EQ(read_at_server(), Read(SY_OK, std::string(44, 'x'))); });
+}
+
+TEST_F(TlsConnectionTest, CountsEmptyRecordsAmongThose) {
+  ClientRecords records;
+  std::string many;
+  for (int count = 1; count <= 320; ++count)
+    many += records.seal(count % 32 == 0 ? "x" : "", kData);
+  fixture.run([&] {
+    send_raw(many);
+    EXPECT_EQ(read_at_server(), Read(SY_OK, std::string(256 / 32, 'x')));
+  });
+}
+
+TEST_F(TlsConnectionTest, SleepsWhileAPartOfARecordIsMissing) {
+  ClientRecords records;
+  const auto first = records.seal("one", kData);
+  const auto second = records.seal("two", kData);
+  Reader reader{server, 6};
+  fixture.run([&] {
+    send_raw(first + second.substr(0, 9));
+    reader.go();
+    EXPECT_TRUE(comes_to_rest());
+    send_raw(second.substr(9));
+  });
+  EXPECT_EQ(reader.ended.get_future().get(), SY_OK);
+  EXPECT_EQ(reader.got, "onetwo");
+}
+
+TEST_F(TlsConnectionTest, TellsOfAnAlertBehindTheBytesBeforeItAndNeverOfAnOrderlyEnd) {
+  ClientRecords records;
+  const auto data = records.seal("data", kData);
+  fixture.run([&] {
+    send_raw(data + records.seal(kInternalError, kAlert));
+    EXPECT_EQ(read_at_server(), Read(SY_OK, "data"));
+    EXPECT_EQ(read_at_server(), Read(SY_CLOSED, ""));
+    EXPECT_EQ(read_at_server(), Read(SY_CLOSED, ""));
+    EXPECT_EQ(server->tls()->error(), "tlsv1 alert internal error");
+  });
+}
+
+TEST_F(TlsConnectionTest, EndsAWaitForAForgedRecordThatWasReadAhead) {
+  ClientRecords records;
+  const auto data = records.seal("data", kData);
+  Ended waited;
+  fixture.run([&] {
+    send_raw(data + data);
+    EXPECT_EQ(read_at_server(), Read(SY_OK, "data"));
+    EXPECT_EQ(server->wait_readable(&Ended::done, &waited), SY_OK);
+  });
+  EXPECT_EQ(waited.wait().first, SY_OK);
+  fixture.run([&] { EXPECT_EQ(read_at_server(), Read(SY_CLOSED, "")); });
+}
+
+TEST_F(TlsConnectionTest, EndsAReadAtAKeyUpdateAndGoesOnBehindIt) {
+  ClientRecords records;
+  auto bytes = records.seal(kKeyUpdate, kHandshake);
+  records.update_key();
+  bytes += records.seal(kKeyUpdate, kHandshake);
+  records.update_key();
+  Reader reader{server, 4};
+  fixture.run([&] {
+    send_raw(bytes + records.seal("data", kData));
+    EXPECT_EQ(read_at_server(), Read(SY_AGAIN, ""));
+    reader.go();
+  });
+  EXPECT_EQ(reader.ended.get_future().get(), SY_OK);
+  EXPECT_EQ(reader.got, "data");
+}
+
+TEST_F(TlsConnectionTest, EndsAWaitWhenAWriteBesideItHasTakenTheBytes) {
+  ClientRecords records;
+  Reader reader{server, 4};
+  fixture.run([&] {
+    send_raw(records.seal(kKeyUpdate.substr(0, 4), kHandshake));
+    EXPECT_EQ(read_at_server(), Read(SY_AGAIN, ""));
+    reader.go();
+    send_raw(records.seal(kKeyUpdate.substr(4), kHandshake));
+    records.update_key();
+    send_raw(records.seal("data", kData));
+    const sy_bytes slice{"x", 1};
+    std::size_t written = 0;
+    EXPECT_EQ(server->try_write(&slice, 1, written), SY_OK); // which has to end the update first
+  });
+  EXPECT_EQ(reader.ended.get_future().get(), SY_OK);
+  EXPECT_EQ(reader.got, "data");
+}
+
+TEST_F(TlsConnectionTest, TakesAnEndWithoutGoodbyeForABreak) {
+  fixture.run([&] {
+    ::shutdown(client->socket(), SHUT_WR);
+    EXPECT_EQ(read_at_server(), Read(SY_CLOSED, ""));
+    EXPECT_EQ(server->tls()->error(), "unexpected eof while reading");
+  });
 }
 
 TEST_F(TlsConnectionTest, CannotBeHandedOutAsADescriptor) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <boost/algorithm/hex.hpp>
 #include <gtest/gtest.h>
 #include <openssl/core_names.h>
 #include <openssl/evp.h>
@@ -21,7 +22,9 @@ public:
   static void listen(SSL_CTX* context) {
     SSL_CTX_set_keylog_callback(context, [](const SSL*, const char* line) {
       const std::string_view text{line};
-      if (text.starts_with("CLIENT_TRAFFIC_SECRET_0 ")) secret() = text.substr(text.rfind(' ') + 1);
+      if (!text.starts_with("CLIENT_TRAFFIC_SECRET_0 ")) return;
+      first_secret() = boost::algorithm::unhex(std::string{text.substr(text.rfind(' ') + 1)});
+      EXPECT_EQ(first_secret().size(), 48U) << "another cipher suite";
     });
   }
 
@@ -32,13 +35,15 @@ public:
     const auto size = static_cast<std::uint8_t>(inner.size() + kTagSize);
     std::string record{"\x17\x03\x03\0", 4};
     record.push_back(static_cast<char>(size));
-    auto nonce = iv_;
-    nonce.back() = static_cast<char>(nonce.back() ^ sequence_++);
+    const auto key = derive("key", 32);
+    auto nonce = derive("iv", 12);
+    nonce[10] = static_cast<char>(nonce[10] ^ (sequence_ >> 8));
+    nonce[11] = static_cast<char>(nonce[11] ^ sequence_++);
 
     auto* cipher = EVP_CIPHER_CTX_new();
     std::array<std::uint8_t, 64> sealed{};
     int count = 0;
-    EVP_EncryptInit_ex(cipher, EVP_aes_256_gcm(), nullptr, bytes(key_), bytes(nonce));
+    EVP_EncryptInit_ex(cipher, EVP_aes_256_gcm(), nullptr, bytes(key), bytes(nonce));
     EVP_EncryptUpdate(cipher, nullptr, &count, bytes(record), static_cast<int>(record.size()));
     EVP_EncryptUpdate(cipher, sealed.data(), &count, bytes(inner), static_cast<int>(inner.size()));
     EVP_EncryptFinal_ex(cipher, sealed.data() + count, &count);
@@ -48,11 +53,17 @@ public:
     return record;
   }
 
+  /// As behind a KeyUpdate (RFC 8446, 7.2).
+  void update_key() {
+    secret_ = derive("traffic upd", secret_.size());
+    sequence_ = 0;
+  }
+
 private:
   static constexpr int kTagSize = 16;
 
-  static std::string& secret() {
-    static std::string noted; // in hex
+  static std::string& first_secret() {
+    static std::string noted;
     return noted;
   }
 
@@ -60,18 +71,14 @@ private:
     return reinterpret_cast<const std::uint8_t*>(text.data());
   }
 
-  static std::string derive(std::string label, std::size_t size) {
-    long length = 0;
-    auto* key = OPENSSL_hexstr2buf(secret().c_str(), &length);
-    EXPECT_EQ(length, 48) << "another cipher suite";
+  std::string derive(std::string label, std::size_t size) {
     std::string prefix{"tls13 "};
     int mode = EVP_KDF_HKDF_MODE_EXPAND_ONLY;
     char digest[] = "SHA384";
     const std::array parameters{
         OSSL_PARAM_construct_int(OSSL_KDF_PARAM_MODE, &mode),
         OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest, 0),
-        OSSL_PARAM_construct_octet_string(
-            OSSL_KDF_PARAM_KEY, key, static_cast<std::size_t>(length)),
+        OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, secret_.data(), secret_.size()),
         OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_PREFIX, prefix.data(), prefix.size()),
         OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_LABEL, label.data(), label.size()),
         OSSL_PARAM_construct_end()};
@@ -84,12 +91,10 @@ private:
         1);
     EVP_KDF_CTX_free(context);
     EVP_KDF_free(kdf);
-    OPENSSL_free(key);
     return derived;
   }
 
-  const std::string key_ = derive("key", 32);
-  const std::string iv_ = derive("iv", 12);
+  std::string secret_ = first_secret();
   int sequence_ = 0;
 };
 
