@@ -11,10 +11,8 @@ namespace switchyard::netrpc {
 namespace {
 
 // Reads in one turn, so that a peer with much to say leaves others their share of the loop, and
-// writes, so that one that takes answers as fast as they are made does. Under TLS a read gives one
-// record, of which a request may have several.
+// writes, so that one that takes answers as fast as they are made does.
 constexpr int kReadsMax = 4;
-constexpr int kTlsReadsMax = 64;
 constexpr int kWritesMax = 16;
 
 } // namespace
@@ -26,10 +24,7 @@ Connection::Connection(Loop& loop, sy_connection* connection)
       pause_{&Connection::pause_over, this} {
   sy_connection_info info{};
   info.struct_size = sizeof info;
-  if (connection->api->describe(connection, &info) == SY_OK) {
-    remote_ = info.remote;
-    tls_ = info.tls != 0;
-  }
+  if (connection->api->describe(connection, &info) == SY_OK) remote_ = info.remote;
   loop_.add(*this);
 }
 
@@ -199,23 +194,16 @@ void Connection::readable(void* self, sy_status status, std::size_t) {
 
 void Connection::read() {
   const auto scratch = loop_.scratch();
-  std::size_t filled = 0;
-  const auto hand_on = [&] {
-    const auto count = std::exchange(filled, 0);
+  for (int reads = 0; reads < kReadsMax && may_read(); ++reads) {
+    std::size_t count = 0;
+    const auto status =
+        connection_->api->try_read(connection_, scratch.data(), scratch.size(), &count);
+    const auto more = count == scratch.size();
+    if (!more) pause();
     if (count > 0 && !finish_) receive(scratch.first(count));
     // It may be far behind, and send windows, or requests, as it reads. The drain has a limit.
     if (count > 0 && said_goodbye_ && finish_ == SY_CLOSE_DRAINED)
       loop_.deadlines.arm_after(overdue_, loop_.config.request_timeout);
-  };
-  for (int reads = 0; reads < (tls_ ? kTlsReadsMax : kReadsMax) && may_read(); ++reads) {
-    std::size_t count = 0;
-    const auto room = scratch.subspan(filled);
-    const auto status = connection_->api->try_read(connection_, room.data(), room.size(), &count);
-    filled += count;
-    const auto more = status == SY_OK && (tls_ ? count > 0 : count == room.size());
-    if (more && filled < scratch.size()) continue;
-    if (!more) pause();
-    hand_on();
     if (more) continue;
     if (status != SY_OK && status != SY_AGAIN) return lose(status);
     if (status == SY_AGAIN || count > 0) return;
@@ -223,7 +211,6 @@ void Connection::read() {
     if (!finish_) receive_end();
     return;
   }
-  hand_on();
 }
 
 void Connection::lose(sy_status status) noexcept {

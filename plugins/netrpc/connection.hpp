@@ -132,7 +132,6 @@ private:
   Loop& loop_;
   sy_connection* connection_; ///< null once it is passed on
   std::string remote_;
-  bool tls_ = false;
   std::vector<std::byte> writing_; ///< belongs to the host until written()
   Deadline overdue_;               ///< of writing_, or of the peer's goodbye
   Deadline pause_;                 ///< until then nothing is read
