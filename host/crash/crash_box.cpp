@@ -108,6 +108,7 @@ void report(int signal, bool sent, const ucontext_t& context) noexcept {
 }
 
 void handle(int signal, siginfo_t* info, void* context) {
+  leave_faulting_search();
   if (!reporting.exchange(true)) {
     const auto sent = info->si_code <= 0 && info->si_pid != process;
     if (::getpid() == process) report(signal, sent, *static_cast<const ucontext_t*>(context));

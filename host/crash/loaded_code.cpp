@@ -1,13 +1,10 @@
 #include <host/crash/boundary.hpp>
 #include <host/crash/loaded_code.hpp>
 
-#include <sys/syscall.h>
-#include <sys/uio.h>
-
-#include <algorithm>
 #include <atomic>
-#include <span>
-#include <unistd.h>
+#include <csetjmp>
+#include <csignal>
+#include <unwind.h>
 #include <utility>
 
 namespace switchyard::host {
@@ -15,7 +12,7 @@ namespace switchyard::host {
 namespace {
 
 constexpr std::size_t kSlots = 256;
-constexpr std::size_t kStackLooked = 16'384; // bytes from the top that are looked through for calls
+constexpr int kFramesMax = 1024; // a stack that was overwritten may lead in a circle
 
 /// Filled once its `end` is not 0; never freed, for a handler may look at any time.
 struct Slot {
@@ -43,59 +40,59 @@ std::optional<CodePlace> place_at(std::uintptr_t address) noexcept {
   return std::nullopt;
 }
 
-std::pair<std::uintptr_t, std::uintptr_t> counter_and_stack(const ucontext_t& context) noexcept {
+/// Where a function that has only just been called returns to. Sources: the psABI of each.
+std::uintptr_t first_return_address([[maybe_unused]] const ucontext_t& context) noexcept {
 #if defined(__x86_64__)
-  return {
-      static_cast<std::uintptr_t>(context.uc_mcontext.gregs[REG_RIP]),
-      static_cast<std::uintptr_t>(context.uc_mcontext.gregs[REG_RSP])};
+  return *reinterpret_cast<const std::uintptr_t*>(context.uc_mcontext.gregs[REG_RSP]);
 #elif defined(__aarch64__)
-  return {context.uc_mcontext.pc, context.uc_mcontext.sp};
+  return context.uc_mcontext.regs[30];
 #else
-  return {0, 0};
+  return 0;
 #endif
 }
 
-/// Has the kernel copy, so that what is not mapped is no crash. How many bytes; -1 for none.
-long peek(std::uintptr_t address, std::span<std::byte> into) noexcept {
-  iovec to{into.data(), into.size()};
-  iovec from{reinterpret_cast<void*>(address), into.size()};
-  return ::syscall(SYS_process_vm_readv, ::getpid(), &to, 1, &from, 1, 0);
+/// The frames of a thread, from its signal handler outwards.
+struct Walk {
+  const ucontext_t& context;
+  int frames = 0;
+  bool met = false;    ///< the one that the signal has interrupted
+  bool passed = false; ///< and one behind it
+  std::optional<CodePlace> caller{};
+};
+
+_Unwind_Reason_Code look_at(_Unwind_Context* frame, void* argument) {
+  auto& walk = *static_cast<Walk*>(argument);
+  const std::uintptr_t address = _Unwind_GetIP(frame);
+  walk.passed = walk.met;
+  walk.met = walk.met || address == program_counter(walk.context);
+  walk.caller = place_at(address);
+  return walk.caller || ++walk.frames == kFramesMax ? _URC_END_OF_STACK : _URC_NO_REASON;
 }
 
-/// Whether it can be where a call returns to, unlike the address of a function.
-bool follows_call(std::uintptr_t address) noexcept {
-#if defined(__x86_64__)
-  // Source: Intel SDM vol. 2, CALL: E8 and four bytes, or FF /2 and up to five behind its ModR/M.
-  std::array<std::uint8_t, 7> code{};
-  if (peek(address - code.size(), std::as_writable_bytes(std::span{code})) <= 0) return false;
-  const auto indirect = [&](std::size_t length) {
-    const auto at = code.size() - length;
-    return code[at] == 0xff && (code[at + 1] & 0x38) == 0x10;
-  };
-  return code[2] == 0xe8 || std::ranges::any_of(std::array{2U, 3U, 4U, 6U, 7U}, indirect);
-#else
-  // Source: Arm ARM, C6.2: BL and BLR.
-  std::uint32_t code = 0;
-  if (peek(address - sizeof code, std::as_writable_bytes(std::span{&code, 1})) <= 0) return false;
-  return (code & 0xfc000000) == 0x94000000 || (code & 0xfffffc1f) == 0xd63f0000;
-#endif
+void unwind(Walk& walk) {
+  _Unwind_Backtrace(&look_at, &walk); // takes no lock and no memory: _dl_find_object(3)
 }
 
-std::optional<CodePlace> caller_on(std::uintptr_t stack) noexcept {
-  std::array<std::uintptr_t, 128> words{};
-  bool begun = false;
-  for (std::size_t at = 0; at < kStackLooked; at += sizeof words) {
-    const auto got = peek(stack + at, std::as_writable_bytes(std::span{words}));
-    if (got <= 0 && !begun) continue; // the pointer of an exhausted stack is beyond it
-    if (got <= 0) break;
-    begun = true;
-    const auto count = static_cast<std::size_t>(got) / sizeof(std::uintptr_t);
-    for (const auto word : std::span{words}.first(count)) {
-      if (const auto place = place_at(word); place && follows_call(word)) return place;
-    }
-    if (count < words.size()) break;
-  }
-  return std::nullopt;
+/// A call through a wild pointer ends where there is nothing to unwind by.
+void guess(Walk& walk) {
+  walk.caller = place_at(first_return_address(walk.context));
+}
+
+thread_local constinit sigjmp_buf* way_out = nullptr;
+
+/// Ends `step` where it reads what is not mapped.
+void with_a_way_out(void (*step)(Walk&), Walk& walk) noexcept {
+  sigset_t faults;
+  sigset_t mask;
+  sigemptyset(&faults);
+  sigaddset(&faults, SIGSEGV);
+  sigaddset(&faults, SIGBUS);
+  ::pthread_sigmask(SIG_UNBLOCK, &faults, &mask);
+  sigjmp_buf here;
+  way_out = &here;
+  if (sigsetjmp(here, 0) == 0) step(walk); // NOLINT: no destructor is passed over
+  way_out = nullptr;
+  ::pthread_sigmask(SIG_SETMASK, &mask, nullptr);
 }
 
 } // namespace
@@ -127,15 +124,26 @@ LoadedCode::~LoadedCode() {
   slot.taken = false;
 }
 
-std::uintptr_t program_counter(const ucontext_t& context) noexcept {
-  return counter_and_stack(context).first;
+std::uintptr_t program_counter([[maybe_unused]] const ucontext_t& context) noexcept {
+#if defined(__x86_64__)
+  return static_cast<std::uintptr_t>(context.uc_mcontext.gregs[REG_RIP]);
+#elif defined(__aarch64__)
+  return context.uc_mcontext.pc;
+#else
+  return 0;
+#endif
+}
+
+void leave_faulting_search() noexcept {
+  if (way_out != nullptr) siglongjmp(*way_out, 1); // NOLINT: see with_a_way_out()
 }
 
 std::optional<CodePlace> place_of(const ucontext_t& context) noexcept {
-  const auto [counter, stack] = counter_and_stack(context);
-  if (const auto place = place_at(counter)) return place;
-  auto place = caller_on(stack);
-  if (!place) place = place_at(current_boundary.code);
+  if (const auto place = place_at(program_counter(context))) return place;
+  Walk walk{context};
+  with_a_way_out(&unwind, walk);
+  if (!walk.caller && !walk.passed) with_a_way_out(&guess, walk);
+  auto place = walk.caller ? walk.caller : place_at(current_boundary.code);
   if (place) place->called = true;
   return place;
 }

@@ -24,8 +24,8 @@ struct CodePlace {
 /// at once are not remembered.
 class LoadedCode {
 public:
-  /// Instructions only: a pointer to a plugin's data on a stack says nothing. `offset` is how a
-  /// report calls `begin`. `plugin` is its name; of longer texts the beginning is kept.
+  /// Its instructions. `offset` is how a report calls `begin`. `plugin` is its name; of longer
+  /// texts the beginning is kept.
   LoadedCode(
       const void* begin,
       std::size_t size,
@@ -47,9 +47,13 @@ private:
 /// The instruction at which a signal has met a thread.
 [[nodiscard]] std::uintptr_t program_counter(const ucontext_t& context) noexcept;
 
-/// The plugin whose code that is, or else the one that has called it at some depth: the first
-/// return address into a plugin on the stack, which may also be a leftover; without one, what
-/// call_plugin() has called. For that signal's handler.
+/// The plugin whose code that is, or else the one that has called it at some depth, as the tables
+/// for exceptions tell; without one, what the host has called last (Boundary). For that signal's
+/// handler.
 [[nodiscard]] std::optional<CodePlace> place_of(const ucontext_t& context) noexcept;
+
+/// First thing in a handler of SIGSEGV and SIGBUS. Does not return when place_of() has run into the
+/// fault, on a stack that is damaged: that goes on with what it has.
+void leave_faulting_search() noexcept;
 
 } // namespace switchyard::host

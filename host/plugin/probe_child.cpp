@@ -53,6 +53,7 @@ std::string tried; // path of the copy
 
 /// The heap may be what is broken. Should the loader be, the process dies of that instead.
 void tell_offset(int signal, siginfo_t*, void* context) {
+  leave_faulting_search();
   const auto [code, offset] = Library::code_of(tried);
   const LoadedCode known{code.data(), code.size(), offset, {}, 0, {}};
   if (const auto place = place_of(*static_cast<const ucontext_t*>(context))) {
@@ -60,6 +61,7 @@ void tell_offset(int signal, siginfo_t*, void* context) {
     std::snprintf(line.data(), line.size(), "{\"offset\":\"0x%zx\"}\n", place->offset);
     write_answer(line.data());
   }
+  std::signal(signal, SIG_DFL);
   ::raise(signal);
 }
 
@@ -70,7 +72,7 @@ void watch_for_crash_in(std::string_view staged) {
   struct sigaction action {};
 
   action.sa_sigaction = &tell_offset;
-  action.sa_flags = static_cast<int>(SA_SIGINFO | SA_ONSTACK | SA_RESETHAND);
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   sigemptyset(&action.sa_mask);
   for (const int fatal : kFatalSignals)
     ::sigaction(fatal, &action, nullptr);

@@ -75,6 +75,11 @@ public:
   }
 
   static constexpr std::size_t kSize = 4096;
+#if defined(__x86_64__)
+  static constexpr std::size_t kBehindTheCall = 64 + 3;
+#else
+  static constexpr std::size_t kBehindTheCall = 64 + 8;
+#endif
   void* begin;
 };
 
@@ -148,20 +153,33 @@ TEST_F(CrashBox, FindsThePluginThatHasCalledWhatCrashed) {
   EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
 }
 
-TEST_F(CrashBox, TakesNoPointerToAFunctionForACall) {
+TEST_F(CrashBox, TakesNoCallThatHasEndedForOneUnderWay) {
   const Code code;
-  static char* function = nullptr;
   const Code other;
-  function = static_cast<char*>(other.begin) + 64;
+  static char* returned_to = nullptr;
+  returned_to = static_cast<char*>(other.begin) + Code::kBehindTheCall;
   crash([&] {
     const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
     const LoadedCode bystander{other.begin, Code::kSize, 0, "other", 1, "ff"};
     code.call([] {
-      [[maybe_unused]] char* const volatile on_the_stack = function;
+      [[maybe_unused]] char* const volatile left_on_the_stack = returned_to;
       std::abort();
     });
   });
   EXPECT_THAT(said, HasSubstr(" in a call of plugin netrpc "));
+}
+
+// The unwinder faults at the second.
+TEST_F(CrashBox, FindsThePluginThatHasCalledThroughAWildPointer) {
+  const Code code;
+  for (const std::uintptr_t wild : {0U, 0x1000U}) {
+    const auto call = [&] {
+      const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
+      code.call(reinterpret_cast<void (*)()>(wild)); // NOLINT: that is the fault
+    };
+    EXPECT_EQ(crash(call), SIGSEGV);
+    EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGSEGV, ""})) << wild;
+  }
 }
 
 TEST_F(CrashBox, BlamesNobodyForWhatIsNobodys) {
