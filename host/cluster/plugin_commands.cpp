@@ -3,6 +3,7 @@
 #include <switchyard/interfaces.hpp>
 
 #include <host/cluster/plugin_commands.hpp>
+#include <host/crash/boundary.hpp>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
@@ -83,8 +84,14 @@ ControlReply PluginCommands::answer(std::string_view command, const json::object
   const ControlReply reply;
   auto* const waiting = Waiting::begin({reply, post_});
   const auto text = json::serialize(request);
-  const auto status =
-      plugin->carry_out(plugin.provider(), to_c(std::string_view{text}), &Waiting::done, waiting);
+  const auto status = call_plugin(
+      "carry_out()",
+      word.c_str(),
+      plugin->carry_out,
+      plugin.provider(),
+      to_c(std::string_view{text}),
+      &Waiting::done,
+      waiting);
   if (status != SY_OK && Waiting::end(waiting)) return failure("the plugin takes no such request");
   return reply;
 }

@@ -40,6 +40,14 @@ private:
   const std::uintptr_t code_before_ = current_boundary.code.load(std::memory_order_relaxed);
 };
 
+/// Notes that `code` is what is called next. One that ends in a jump, as `{ free(self); }` does,
+/// leaves nothing on the stack that would tell whose it was.
+template <class Code>
+Code* noted(Code* code) noexcept {
+  current_boundary.code.store(reinterpret_cast<std::uintptr_t>(code), std::memory_order_relaxed);
+  return code;
+}
+
 /// Calls `code`, marked so. An exception ends the process here, while the mark still says whose it
 /// is.
 template <class Code, class... Arguments>

@@ -25,6 +25,7 @@ std::array<struct sigaction, 65> before; // what the handler gives way to
 std::atomic<int> record{-1};
 std::atomic<pid_t> process{0}; // a child that a plugin forks has the handler too
 std::atomic<bool> reporting{false};
+thread_local constinit bool ending = false;
 
 /// Text put together without memory, for signal handlers; source: signal-safety(7).
 class Line {
@@ -141,9 +142,13 @@ bool install_crash_box(const std::string& file) {
   return made >= 0;
 }
 
+void allow_exit() noexcept {
+  ending = true;
+}
+
 void make_exit_a_crash() {
   static_cast<void>(std::atexit([] {
-    if (::gettid() == ::getpid()) return;
+    if (::getpid() != process || ending) return;
     say(Line{} << "switchyard: exit() was called while the server was to go on\n");
     std::abort();
   }));

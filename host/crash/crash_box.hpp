@@ -29,8 +29,10 @@ struct CrashRecord {
 /// line.
 [[nodiscard]] bool install_crash_box(const std::string& file);
 
-/// From now on exit() on any thread but the main one, which only a plugin calls, ends in SIGABRT.
+/// After install_crash_box(). From now on exit(), which only a plugin calls, ends in SIGABRT: but
+/// for that of a thread which has said allow_exit().
 void make_exit_a_crash();
+void allow_exit() noexcept;
 
 /// The record that a process before this one has left in `file`. Nothing when it has not crashed.
 [[nodiscard]] std::optional<CrashRecord> read_crash_record(const std::string& file);

@@ -1,3 +1,4 @@
+#include <host/crash/boundary.hpp>
 #include <host/plugin/control_api.hpp>
 #include <host/services/failure.hpp>
 
@@ -20,7 +21,7 @@ OrRefusal<void> ControlApi::init(const sy_host& host, std::string config) {
   const auto made = std::make_shared<sy_instance*>(std::exchange(instance_, nullptr));
   auto inited = call(
       "init()", [made, table = table_, host = &host, text = std::move(config)](sy_error* error) {
-        return table->init(host, {text.data(), text.size()}, made.get(), error);
+        return noted(table->init)(host, {text.data(), text.size()}, made.get(), error);
       });
   if (!inited) return inited;
   if (*made == nullptr) {
@@ -32,13 +33,13 @@ OrRefusal<void> ControlApi::init(const sy_host& host, std::string config) {
 
 OrRefusal<void> ControlApi::start() {
   return call("start()", [table = table_, of = instance_](sy_error* error) {
-    return table->start(of, error);
+    return noted(table->start)(of, error);
   });
 }
 
 OrRefusal<void> ControlApi::activate() {
   return call("activate()", [table = table_, of = instance_](sy_error* error) {
-    return table->activate(of, error);
+    return noted(table->activate)(of, error);
   });
 }
 
@@ -54,21 +55,22 @@ OrRefusal<void> ControlApi::take_over(std::shared_ptr<const HandedOver> state) {
             .data = {handed->data.data(), handed->data.size()},
             .descriptors = numbers.data(),
             .descriptor_count = numbers.size()};
-        return table->take_over(of, &given, error);
+        return noted(table->take_over)(of, &given, error);
       });
 }
 
 OrRefusal<std::shared_ptr<const HandedOver>> ControlApi::quiesce(std::uint32_t version) {
   const auto sink = std::make_shared<StateSink>(version);
   auto quiet = call("quiesce()", [table = table_, of = instance_, sink](sy_error* error) {
-    return table->quiesce(of, &sink->table, error);
+    return noted(table->quiesce)(of, &sink->table, error);
   });
   if (!quiet) return quiet.error();
   return std::shared_ptr<const HandedOver>{sink, &sink->handed};
 }
 
 std::function<sy_status(sy_error*)> ControlApi::health_call() const {
-  return [table = table_, of = instance_](sy_error* error) { return table->health(of, error); };
+  return
+      [table = table_, of = instance_](sy_error* error) { return noted(table->health)(of, error); };
 }
 
 OrRefusal<void> ControlApi::health() {
@@ -90,7 +92,7 @@ OrRefusal<void> ControlApi::drain(std::uint64_t deadline, std::shared_ptr<DrainE
   return call(
       "drain()", [table = table_, of = instance_, deadline, end = std::move(end)](sy_error* error) {
         const auto reach = [](void* context) { static_cast<DrainEnd*>(context)->reach(); };
-        const auto status = table->drain(of, deadline, reach, end.get());
+        const auto status = noted(table->drain)(of, deadline, reach, end.get());
         return status == SY_OK ? status : fail(error, status, "only its log can say why");
       });
 }
@@ -98,7 +100,7 @@ OrRefusal<void> ControlApi::drain(std::uint64_t deadline, std::shared_ptr<DrainE
 OrRefusal<void> ControlApi::abort_all() {
   if (instance_ == nullptr) return {};
   return call("abort_all()", [table = table_, of = instance_](sy_error*) -> sy_status {
-    table->abort_all(of);
+    noted(table->abort_all)(of);
     return SY_OK;
   });
 }
@@ -106,14 +108,14 @@ OrRefusal<void> ControlApi::abort_all() {
 OrRefusal<void> ControlApi::stop() {
   if (instance_ == nullptr) return {};
   return call("stop()", [table = table_, of = instance_](sy_error* error) {
-    return table->stop(of, error);
+    return noted(table->stop)(of, error);
   });
 }
 
 OrRefusal<void> ControlApi::destroy() {
   if (instance_ == nullptr) return {};
   auto destroyed = call("destroy()", [table = table_, of = instance_](sy_error*) -> sy_status {
-    table->destroy(of);
+    noted(table->destroy)(of);
     return SY_OK;
   });
   if (destroyed) instance_ = nullptr;

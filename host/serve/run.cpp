@@ -507,6 +507,7 @@ int run(const Config& config, const Complain& complain) {
   }
   const auto end = server->finish();
   take_no_more_signals();
+  allow_exit();
   if (problems.empty()) log.component("listen")->info("stopped");
   if (end == Server::End::CodeLeft) {
     std::fflush(nullptr);

@@ -1,3 +1,4 @@
+#include <host/crash/boundary.hpp>
 #include <host/crash/signal_stack.hpp>
 #include <host/services/instance_services.hpp>
 #include <host/services/join_until.hpp>
@@ -59,7 +60,7 @@ sy_status Threads::spawn(sy_string name, sy_callback run, void* context, sy_thre
         std::thread{[spawned, run, context, shown = std::string{name.data, name.size}] {
           name_this_thread(shown);
           const SignalStack for_crashes;
-          run(context);
+          noted(run)(context);
           spawned->ended = true;
         }};
   } catch (const std::system_error&) {

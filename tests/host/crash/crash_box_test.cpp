@@ -182,6 +182,27 @@ TEST_F(CrashBox, FindsThePluginThatHasCalledThroughAWildPointer) {
   }
 }
 
+TEST_F(CrashBox, NamesThePluginThatHasLeftNoFrame) {
+  const Code code;
+  crash([&] {
+    const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
+    noted(code.begin);
+    std::abort();
+  });
+  EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
+}
+
+TEST_F(CrashBox, MakesACrashOfAnExitOnTheMainThreadToo) {
+  const Code code;
+  const auto leave = [&] {
+    const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
+    make_exit_a_crash();
+    code.call([] { std::exit(0); });
+  };
+  EXPECT_EQ(crash(leave), SIGABRT);
+  EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
+}
+
 TEST_F(CrashBox, BlamesNobodyForWhatIsNobodys) {
   const Code code;
   EXPECT_EQ(
