@@ -132,6 +132,7 @@ private:
   Fault promote(const Fresh& fresh);
   OrRefusal<void> prove(Instance& generation, Clock::duration paused = {}) const;
   OrRefusal<void> hand_over(Fresh& fresh);
+  void record();
   void leave();
   void take_signatures();
   std::string undo(const std::string& why, const std::shared_ptr<Reload>& next = nullptr);
@@ -496,6 +497,7 @@ Reloads::Reload::Fault Reloads::Reload::flip() {
   config() = next_;
   plugins().follow();
   if (const auto stuck = (*follow)()) warnings_.push_back(*stuck);
+  records().at_once([this] { record(); }); // before old code is called, which may crash
   leave();
   take_signatures();
   for (const auto& wanted : next_.plugins) {
@@ -546,15 +548,10 @@ OrRefusal<void> Reloads::Reload::hand_over(Fresh& fresh) {
   return done;
 }
 
-/// Sees those out that nobody leads to any more. A loop that is stuck may: then they are retained
-/// at the end of their drain, for none is stopped before every loop has had a turn.
-void Reloads::Reload::leave() {
-  const auto& around = reloads_.around.plugins;
-  for (const auto* fresh : changed_) {
-    auto& plugin = *fresh->plugin;
-    commit(around, plugin, plugin.warm());
-    if (plugin.warm() != nullptr) reloads_.depart(plugin, plugin.retire());
-  }
+/// What the next start is to take.
+void Reloads::Reload::record() {
+  for (const auto* fresh : changed_)
+    commit(reloads_.around.plugins, *fresh->plugin, fresh->plugin->warm());
   for (const auto& name : named_) {
     records().named(name);
     auto& plugin = *plugins().find(name);
@@ -564,6 +561,16 @@ void Reloads::Reload::leave() {
     records().removed(plugin);
   for (const auto& fresh : fresh_) { // it may have been taken out while no server ran
     if (fresh.joins) records().added(fresh.name(), fresh.generation->sha256());
+  }
+}
+
+/// Sees those out that nobody leads to any more. A loop that is stuck may: then they are retained
+/// at the end of their drain, for none is stopped before every loop has had a turn.
+void Reloads::Reload::leave() {
+  const auto& around = reloads_.around.plugins;
+  for (const auto* fresh : changed_) {
+    auto& plugin = *fresh->plugin;
+    if (plugin.warm() != nullptr) reloads_.depart(plugin, plugin.retire());
   }
   std::vector<Generations*> parting; // sweep() may come in between
   for (const auto& plugin : around.plugins.parting())

@@ -568,6 +568,13 @@ std::string SwapRecords::source_of(const Instance& generation) const {
   return generation.library();
 }
 
+void SwapRecords::at_once(const std::function<void()>& changes) {
+  gathers_ = true;
+  changes();
+  gathers_ = false;
+  if (std::exchange(gathered_, false)) save();
+}
+
 void SwapRecords::save_again() {
   if (!unsaved_.empty()) save();
 }
@@ -580,7 +587,8 @@ OrRefusal<void> SwapRecords::save_for_one_way(std::string_view plugin) {
 
 /// What the disk has not taken, if anything.
 std::optional<std::string> SwapRecords::save() {
-  if (pretends_) return std::nullopt;
+  gathered_ = gathers_;
+  if (pretends_ || gathers_) return std::nullopt;
   auto problem = make_copies();
   if (!problem) {
     const auto file = data_dir_ + "/swapped.json";

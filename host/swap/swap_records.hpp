@@ -9,6 +9,7 @@
 #include <boost/system/result.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -129,6 +130,9 @@ public:
   /// A sentence while the disk lacks something of all this; else empty.
   [[nodiscard]] const std::string& unsaved() const noexcept { return unsaved_; }
 
+  /// What `changes` does to them reaches the disk in one write, behind it: all, or nothing.
+  void at_once(const std::function<void()>& changes);
+
   /// Tries again what is unsaved().
   void save_again();
 
@@ -163,6 +167,8 @@ private:
   std::map<std::string, std::optional<SwapRecord>> untried_; ///< records before on_trial()
   std::string unsaved_;
   bool pretends_ = false;
+  bool gathers_ = false; ///< in at_once()
+  bool gathered_ = false;
 };
 
 } // namespace switchyard::host

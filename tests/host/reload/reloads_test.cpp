@@ -1,5 +1,6 @@
 // Real plugins of a file that changes; what loops and listeners would do is left out.
 #include <host/config/parse.hpp>
+#include <host/plugin/file_descriptor.hpp>
 #include <host/plugin/plugin_set.hpp>
 #include <host/plugin/source.hpp>
 #include <host/reload/reloads.hpp>
@@ -10,6 +11,7 @@
 #include <boost/asio/io_context.hpp>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/inotify.h>
 #include <tests/host/broken_plugins/yard.hpp>
 #include <tests/host/swap/lease_holder.hpp>
 #include <tests/host/swap/run_until.hpp>
@@ -305,6 +307,20 @@ TEST_F(Reloading, LeavesEverythingWhenAnAddressIsTaken) {
   run_until(*context, [&] {
     return plugin("clock").leaving().empty() && plugin("user").leaving().empty();
   });
+}
+
+// A process that ends between two writes would leave one plugin new and the other old.
+TEST_F(Reloading, TellsTheNextStartOfAllNewVersionsInOneWrite) {
+  start({{"first", "one"}, {"second", "clock"}});
+  write({{"first", "tag_64"}, {"second", "clock_too"}});
+  const FileDescriptor watch{::inotify_init1(IN_NONBLOCK)};
+  before_flip = [&] { ::inotify_add_watch(watch.get(), yard.data_dir().c_str(), IN_MOVE); };
+  EXPECT_EQ(reload(), "");
+  std::string events(4096, '\0');
+  EXPECT_GT(::read(watch.get(), events.data(), events.size()), 0);
+  const std::string_view name{"swapped.json", sizeof "swapped.json"};
+  EXPECT_NE(events.find(name), events.npos);
+  EXPECT_EQ(events.find(name), events.rfind(name));
 }
 
 TEST_F(Reloading, GoesThroughWithAStuckLoopAndSaysSo) {
