@@ -398,7 +398,7 @@ OrRefusal<void> Instance::probe() {
 OrRefusal<void> Instance::rehearse(const AnswerProof& prove_answers) {
   auto& s = *state_;
   BOOST_ASSERT(s.state == PluginState::Probed);
-  if (!s.around.isolate || s.config.isolation == Isolation::Process) return {};
+  if (!s.around.isolate) return {};
   return s.or_end(host::rehearse(s.around, s.staged(), s.settings(), prove_answers));
 }
 

@@ -343,7 +343,8 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   auto& generation = joins ? known->serving() : known->prepare({.config = settled(wanted)});
   generation.come_with(next_);
   auto judged = generation.verify();
-  if (judged && !changed) judged = try_out(reloads_.around.plugins, next_.swap, generation);
+  if (judged && !changed)
+    judged = try_out(reloads_.around.plugins, next_.swap, generation, dry_run_);
   if (!judged && !changed) { // nobody has asked for it: see why_it_stays()
     known->discard();
     warnings_.push_back(
@@ -435,11 +436,11 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
 
   for (const auto& fresh : fresh_) {
     if (fresh.tried) continue;
-    steps_.push_back({"probed", fresh.name(), [this, &fresh] {
-                        return at(
-                            *fresh.wanted,
-                            try_out(reloads_.around.plugins, next_.swap, *fresh.generation));
-                      }});
+    const auto probe = [this, &fresh] {
+      const auto& around = reloads_.around.plugins;
+      return at(*fresh.wanted, try_out(around, next_.swap, *fresh.generation, dry_run_));
+    };
+    steps_.push_back({"probed", fresh.name(), probe});
   }
   if (dry_run_) return std::nullopt;
   for (auto& fresh : fresh_)

@@ -43,8 +43,10 @@ OrRefusal<void> stays_registrar(const Generations& plugin) {
   return {};
 }
 
-OrRefusal<void> try_out(const SwapSurroundings& around, const SwapConfig& limits, Instance& fresh) {
+OrRefusal<void>
+try_out(const SwapSurroundings& around, const SwapConfig& limits, Instance& fresh, bool dry_run) {
   if (auto probed = fresh.probe(); !probed) return probed;
+  if (!dry_run && fresh.origin().config.isolation == Isolation::Process) return {};
   return fresh.rehearse([&](const ServedCode& code) {
     return prove_answers(around, limits, code, fresh.generation(), {});
   });

@@ -21,9 +21,10 @@ may_follow(const SwapSurroundings& around, const Generations& plugin, bool with_
 [[nodiscard]] OrRefusal<void> stays_registrar(const Generations& plugin);
 
 /// `fresh`, which is verified, in processes that end again: whether it loads and takes its
-/// configuration, and whether it starts, and perhaps answers, as far as it can do that alone.
+/// configuration, and whether it starts, and perhaps answers, as far as it can do that alone. An
+/// isolated one shows the latter in its own process, unless this is a `dry_run`, which has none.
 [[nodiscard]] OrRefusal<void>
-try_out(const SwapSurroundings& around, const SwapConfig& limits, Instance& fresh);
+try_out(const SwapSurroundings& around, const SwapConfig& limits, Instance& fresh, bool dry_run);
 
 /// Follows the refusal of a file that plugins.toml names: no start rehearses what it loads.
 inline constexpr std::string_view kNextStartTakesIt =

@@ -53,7 +53,7 @@ OrRefusal<json::object> plan_swap(
   auto judged = fresh.verify();
   if (judged) judged = may_follow(around, plugin, with_canary);
   if (judged) judged = stays_registrar(plugin);
-  if (judged) judged = try_out(around, around.config.swap, fresh);
+  if (judged) judged = try_out(around, around.config.swap, fresh, true);
   const auto to = brief(fresh);
   const auto one_way = judged && HandOver::needed(plugin) && HandOver::one_way(plugin);
   const auto losses = judged ? foresee_losses(plugin, around.plugins) : std::nullopt;

@@ -226,7 +226,7 @@ OrRefusal<void> Swaps::Swap::perform() {
   }
   case SwapPhase::Probe:
     tried_ = true;
-    return try_out(swaps_.around, swaps_.around.config.swap, *candidate);
+    return try_out(swaps_.around, swaps_.around.config.swap, *candidate, false);
   case SwapPhase::Start:
     if (!rollback_) {
       auto noted =

@@ -545,6 +545,16 @@ class Versions(VersionCase):
                 self.assertEqual(len(self.plugin()["generations"]), 1, "nothing stays in memory")
         process.stop()
 
+    def test_a_dry_run_starts_it_too(self):
+        self.write()
+        process = self.start()
+        self.ask("plugin", "swap", "swapped", "--dry-run")
+        bad = self.directory / "swapped_fail_in_init.so"
+        self.assertIn("the table is locked", self.ask("plugin", "swap", "swapped", bad, "--dry-run", expected=1))
+        self.write(library=bad)
+        self.assertIn("the table is locked", self.ask("reload", "--dry-run", expected=1))
+        process.stop()
+
     def test_a_reload_takes_it_out_and_in(self):
         self.write(isolation="none")
         process = self.start()
