@@ -48,7 +48,8 @@ OrRefusal<json::object> plan_swap(
     const SwapSurroundings& around,
     Generations& plugin,
     const std::string& library,
-    bool with_canary) {
+    bool with_canary,
+    const std::function<std::optional<Refusal>()>& not_now) {
   auto& fresh = plugin.prepare(plugin.file(library));
   auto judged = fresh.verify();
   if (judged) judged = may_follow(around, plugin, with_canary);
@@ -57,6 +58,8 @@ OrRefusal<json::object> plan_swap(
   const auto to = brief(fresh);
   const auto one_way = judged && HandOver::needed(plugin) && HandOver::one_way(plugin);
   const auto losses = judged ? foresee_losses(plugin, around.plugins) : std::nullopt;
+  const auto dependents = users_of(plugin, around.plugins, &fresh);
+  const auto later = judged ? not_now() : std::nullopt;
   plugin.discard();
   if (!judged) return judged.error();
 
@@ -65,15 +68,15 @@ OrRefusal<json::object> plan_swap(
       {"plugin", plugin.name()}, {"from", brief(serving)}, {"to", to}, {"one_way", one_way}};
   if (losses) plan["warnings"] = json::array{*losses};
   json::array users;
+  for (const auto& user : dependents) {
+    users.emplace_back(json::object{
+        {"plugin", user.plugin->name()},
+        {"interface", user.interface},
+        {"optional", user.optional},
+        {"on_swap", word(user.on_swap)}});
+  }
   json::array registrations;
   if (const auto* manifest = serving.manifest(); manifest != nullptr) {
-    for (const auto& user : users_of(plugin, around.plugins)) {
-      users.emplace_back(json::object{
-          {"plugin", user.plugin->name()},
-          {"interface", user.interface},
-          {"optional", user.optional},
-          {"on_swap", word(user.on_swap)}});
-    }
     for (const auto& provided : manifest->provides) {
       for (const auto& each : around.services.journal.registered_with(provided.interface))
         registrations.emplace_back(provided.interface + ' ' + each);
@@ -96,6 +99,7 @@ OrRefusal<json::object> plan_swap(
     if (generation->code_stays()) stayed.emplace_back(generation->why());
   }
   plan["stayed_in_memory"] = std::move(stayed);
+  plan["not_now"] = later ? later->text : std::string{};
   return plan;
 }
 

@@ -96,6 +96,7 @@ struct Swaps::State {
   [[nodiscard]] std::optional<Refusal>
   no_restart_now(const Generations& provider, const SwapConfig& limits) const;
   [[nodiscard]] std::optional<Refusal> no_swap_now(const Generations& plugin) const;
+  [[nodiscard]] std::optional<Refusal> not_this_one_now(const Generations& plugin) const;
   std::shared_ptr<Swap> begin(
       Generations& plugin,
       PluginOrigin origin,
@@ -217,10 +218,7 @@ OrRefusal<void> Swaps::Swap::perform() {
     return verified;
   }
   case SwapPhase::Plan: {
-    if (!restarts_) { // only now is it known what the new one uses and provides
-      if (auto busy = busy_relative(plugin_.name(), swaps_.related(plugin_))) return *busy;
-      if (auto refusal = swaps_.no_restart_now(plugin_, swaps_.around.config.swap)) return *refusal;
-    }
+    if (auto refusal = restarts_ ? std::nullopt : swaps_.not_this_one_now(plugin_)) return *refusal;
     exclusive_ = HandOver::needed(plugin_);
     return may_follow(swaps_.around, plugin_, canary_.has_value());
   }
@@ -560,6 +558,12 @@ std::optional<Refusal> Swaps::State::no_swap_now(const Generations& plugin) cons
   return std::nullopt;
 }
 
+/// For what its candidate uses and provides, which is known once that is verified.
+std::optional<Refusal> Swaps::State::not_this_one_now(const Generations& plugin) const {
+  if (auto busy = busy_relative(plugin.name(), related(plugin))) return busy;
+  return no_restart_now(plugin, around.config.swap);
+}
+
 /// Begins a swap; an open window of the same plugin ends.
 std::shared_ptr<Swaps::Swap> Swaps::State::begin(
     Generations& plugin,
@@ -651,10 +655,10 @@ ControlReply Swaps::plan(const std::string& name, const std::string& library, bo
   if (!s.wanted) return failure(refuse(ServerEnds, name, {}).text);
   if (s.held) return failure(refuse(ReloadUnderWay, name, {}).text);
   if (plugin->candidate() != nullptr) return failure(refuse(SwapUnderWay, name, {}).text);
-  auto plan = plan_swap(s.around, *plugin, library, canary);
+  auto plan =
+      plan_swap(s.around, *plugin, library, canary, [&] { return s.not_this_one_now(*plugin); });
   if (!plan) return failure(plan.error().text);
-  const auto refusal = s.no_swap_now(*plugin);
-  (*plan)["not_now"] = refusal ? refusal->text : std::string{};
+  if (const auto refusal = s.no_swap_now(*plugin)) (*plan)["not_now"] = refusal->text;
   if (const auto known =
           s.around.records.held_against(name, plan->at("to").at("sha256").as_string()))
     warn(*plan, *known);

@@ -4,10 +4,9 @@
 #include <algorithm>
 
 namespace switchyard::host {
-namespace {
 
 std::vector<InterfaceUser>
-users_of_either(const Generations& provider, const Instance* other, const PluginSet& plugins) {
+users_of(const Generations& provider, const PluginSet& plugins, const Instance* other) {
   const auto has = [](const Instance* generation, const std::string& interface) {
     const auto* manifest = generation == nullptr ? nullptr : generation->manifest();
     return manifest != nullptr && provides(*manifest, interface);
@@ -23,15 +22,9 @@ users_of_either(const Generations& provider, const Instance* other, const Plugin
   return found;
 }
 
-} // namespace
-
-std::vector<InterfaceUser> users_of(const Generations& provider, const PluginSet& plugins) {
-  return users_of_either(provider, nullptr, plugins);
-}
-
 std::vector<InterfaceUser> users_of(
     const Generations& provider, const PluginSet& plugins, OnSwap on_swap, const Instance* other) {
-  auto users = users_of_either(provider, other, plugins);
+  auto users = users_of(provider, plugins, other);
   std::erase_if(users, [on_swap](const auto& user) { return user.on_swap != on_swap; });
   return users;
 }

@@ -19,11 +19,12 @@ struct InterfaceUser {
   OnSwap on_swap;
 };
 
-/// Who of those that serve uses what the serving generation of `provider` provides.
+/// Who of those that serve uses what the serving generation of `provider` provides, or `other`,
+/// its generation before or after.
 [[nodiscard]] std::vector<InterfaceUser>
-users_of(const Generations& provider, const PluginSet& plugins);
+users_of(const Generations& provider, const PluginSet& plugins, const Instance* other = nullptr);
 
-/// Those of them that want `on_swap`; with them those of `other`, its generation before or after.
+/// Those of them that want `on_swap`.
 [[nodiscard]] std::vector<InterfaceUser> users_of(
     const Generations& provider,
     const PluginSet& plugins,

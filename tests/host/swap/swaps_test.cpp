@@ -248,6 +248,21 @@ TEST_F(Swapping, AlsoWhenOnlyItsNewVersionProvidesWhatThatUses) {
       HasSubstr("restarted with it: plugin bell_optional: "));
 }
 
+TEST_F(Swapping, PlansWithWhatOnlyTheNewVersionProvides) {
+  start({"one", "bell_optional", "ear_pin"});
+  EXPECT_EQ(answer(swaps->plan("one", yard.put("clock"))), "");
+  EXPECT_THAT(json::serialize(last.at("dependents")), HasSubstr("bell_optional"));
+  EXPECT_THAT(json::serialize(last.at("not_now")), HasSubstr("restarted with it"));
+}
+
+TEST_F(Swapping, PlansWithWhatOnlyTheNewVersionUses) {
+  yard.config.swap.window = 1h;
+  start({"one", "clock"});
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  EXPECT_EQ(answer(swaps->plan("one", yard.put("alarm_well"))), "");
+  EXPECT_THAT(json::serialize(last.at("not_now")), HasSubstr("is in its rollback window"));
+}
+
 TEST_F(Swapping, StopsNoProviderBeforeAWarmGenerationThatRequiresIt) {
   yard.config.swap.window = 1h;
   start({"alarm_well", "clock"});
