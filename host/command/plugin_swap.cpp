@@ -2,6 +2,8 @@
 #include "server_answer.hpp"
 #include "status_text.hpp"
 
+#include <host/json/member.hpp>
+
 #include <boost/json/object.hpp>
 
 #include <algorithm>
@@ -59,7 +61,10 @@ ExitCode plugin_swap(const Target& target, const SwapOrder& order) {
     } else {
       print(order.dry_run ? plan_text(answer) : swap_text(answer));
     }
-    return kDone;
+    const auto not_now = text(answer, "not_now");
+    if (not_now.empty()) return kDone;
+    std::fflush(stdout); // the plan first
+    return as_json ? kFailed : report(target.output, kFailed, "not now: " + not_now);
   };
   tell_of_namesake(order.library);
   json::object request{

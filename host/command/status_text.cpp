@@ -351,7 +351,6 @@ std::string plan_text(const json::object& plan) {
   add("stayed in memory   ", field(plan, "stayed_in_memory"));
   if (field(plan, "one_way") == "yes")
     add("one way:           ", "there is no swap back, for the old one cannot read what it writes");
-  if (const auto not_now = field(plan, "not_now"); !not_now.empty()) add("but not now: ", not_now);
   return text + warnings_text(plan);
 }
 

@@ -339,6 +339,12 @@ class Unloading(Swap):
             self.swap(server, "netrpc", version("netrpc_next"))
             self.assertIn("draining, still has 1 connection, 1 timer", command("plugin", "why", "netrpc", "--socket", server.socket))
 
+    def test_is_a_refusal_while_a_swap_would_be_one(self):
+        with Server(swap={"window": "1h", "generations": 2}) as server:
+            swap = ["plugin", "swap", "netrpc", "--socket", server.socket]
+            command(*swap)
+            self.assertIn("plugin netrpc: has 2 generations", command(*swap, "--dry-run", expected=1))
+
     def test_waits_for_what_it_holds(self):
         with Server(plugins={"netrpc": {"library": "netrpc.so"}}) as server, wire.dial(server.address) as connection:
             wire.ping(connection, 1, bytes([wire.RPC]))

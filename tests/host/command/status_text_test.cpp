@@ -180,8 +180,7 @@ TEST(PlanText, NamesWhatTheSwapWouldMeet) {
         "dependents": [{"plugin": "kv", "interface": "x/1", "on_swap": "rebind"},
                        {"plugin": "ui", "interface": "x/1", "on_swap": "restart"}],
         "registers_with": ["y/1"],
-        "registrations": ["x/1 \"KV.Get\" of plugin kv"], "stayed_in_memory": [],
-        "not_now": "wait"})")),
+        "registrations": ["x/1 \"KV.Get\" of plugin kv"], "stayed_in_memory": []})")),
       "rpc: a swap would go from\n"
       "  1.0.0  a.so\n"
       "to\n"
@@ -193,8 +192,7 @@ TEST(PlanText, NamesWhatTheSwapWouldMeet) {
       "open connections   4\n"
       "old one unmapped   doubtful: it has something thread_local\n"
       "ends before that   4 connections, 1 thread\n"
-      "stayed in memory   none\n"
-      "but not now: wait\n");
+      "stayed in memory   none\n");
 }
 
 } // namespace
