@@ -13,7 +13,7 @@ namespace switchyard::host {
 struct Change {
   std::string what;   ///< "plugin", "listener" or "setting"
   std::string name;   ///< of the plugin or listener; of a setting its key, "limits.spin"
-  std::string change; ///< "added", "removed", "changed", "swapped" or "rerouted"
+  std::string change; ///< "added", "removed", "changed", "swapped", "rerouted" or "restarted"
   /// Of a setting its value, of a listener its address and the keys that differ, of a plugin its
   /// version.
   std::string from{};

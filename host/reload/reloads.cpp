@@ -16,6 +16,7 @@
 #include <host/swap/swap_records.hpp>
 #include <host/swap/swaps.hpp>
 #include <host/swap/trial.hpp>
+#include <host/swap/users.hpp>
 
 #include <boost/algorithm/string/join.hpp>
 #include <boost/json/array.hpp>
@@ -125,6 +126,7 @@ private:
   [[nodiscard]] std::string why_untrusted(const PluginConfig& wanted) const;
   [[nodiscard]] std::string refusal_of_file(const PluginConfig& wanted) const;
   Fault plan();
+  void tell_of_restarts(const Generations& provider);
   OrRefusal<void> plan_hand_over(Fresh& fresh);
   Fault bring_up(Fresh& fresh);
   Fault flip();
@@ -150,12 +152,12 @@ private:
     return next_.at(wanted.place) + ": " + done.error().text;
   }
 
-  Change& change_of(const std::string& plugin) {
+  Change& change_of(const std::string& plugin, const char* if_new) {
     const auto known = std::ranges::find_if(changes_, [&](const Change& change) {
       return change.what == "plugin" && change.name == plugin;
     });
     if (known != changes_.end()) return *known;
-    return changes_.emplace_back(Change{"plugin", plugin, "swapped"});
+    return changes_.emplace_back(Change{"plugin", plugin, if_new});
   }
 
   State& reloads_;
@@ -343,6 +345,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   auto& generation = joins ? known->serving() : known->prepare({.config = settled(wanted)});
   generation.come_with(next_);
   auto judged = generation.verify();
+  if (judged && !joins) judged = stays_registrar(*known);
   if (judged && !changed)
     judged = try_out(reloads_.around.plugins, next_.swap, generation, dry_run_);
   if (!judged && !changed) { // nobody has asked for it: see why_it_stays()
@@ -356,7 +359,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
   if (auto fault = at(wanted, judged)) return fault;
   if (const auto held = records().held_against(wanted.name, generation.sha256()))
     warnings_.push_back("plugin " + wanted.name + ": " + *held);
-  auto& change = change_of(wanted.name);
+  auto& change = change_of(wanted.name, "swapped");
   change.to = generation.manifest()->version;
   if (const auto* before = joins ? nullptr : known->serving().manifest(); before != nullptr)
     change.from = before->version;
@@ -432,6 +435,7 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
     if (auto fault = at(*fresh.wanted, fits)) return fault;
     if (auto losses = foresee_losses(*fresh.plugin, plugins().dispatch()->routes, routes_))
       warnings_.push_back(*std::move(losses));
+    if (!fresh.joins) tell_of_restarts(*fresh.plugin);
   }
 
   for (const auto& fresh : fresh_) {
@@ -447,6 +451,12 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
     steps_.push_back({"healthy", fresh.name(), [this, &fresh] { return bring_up(fresh); }});
   steps_.push_back({"flipped", "", [this] { return flip(); }});
   return std::nullopt;
+}
+
+/// Of its users that are in the answer for no other reason.
+void Reloads::Reload::tell_of_restarts(const Generations& provider) {
+  for (const auto* user : restarted_with(provider, plugins()))
+    change_of(user->name(), "restarted");
 }
 
 /// What is exclusive is handed over, and one such plugin at a time: a second could only wait, and

@@ -9,6 +9,7 @@
 #include <host/swap/swaps.hpp>
 
 #include <boost/asio/io_context.hpp>
+#include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/inotify.h>
@@ -81,10 +82,10 @@ protected:
   }
 
   /// The sentence of a refusal, or "".
-  std::string reload(Swapped swapped = Swapped::Ask) {
-    const auto reply = reloads->reload(swapped, false);
+  std::string reload(Swapped swapped = Swapped::Ask, bool dry_run = false) {
+    const auto reply = reloads->reload(swapped, dry_run);
     run_until(*context, [&] { return reply.ended(); });
-    const auto answer = reply.fetch().back();
+    answer = reply.fetch().back();
     return answer.contains("error") ? std::string{answer.at("error").as_string()} : std::string{};
   }
 
@@ -102,6 +103,7 @@ protected:
   std::optional<Swaps> swaps;
   std::optional<Reloads> reloads;
   std::function<void()> before_flip = [] {};
+  boost::json::object answer;
   std::vector<std::string> said;
   std::string cannot_bind;
   std::optional<std::string> stuck;
@@ -275,6 +277,19 @@ TEST_F(Reloading, PutsNoProviderOfAnotherNameUnderAUserThatHasRulesForASwap) {
   EXPECT_THAT(reload(), HasSubstr("to plugin first, whose on_swap"));
   write({{"watch", "clock_too"}});
   EXPECT_EQ(reload(), "");
+}
+
+TEST_F(Reloading, SaysWhoIsRestartedWithAProvider) {
+  start({{"clock", "clock"}, {"user", "alarm_restart"}});
+  write({{"clock", "clock_too"}, {"user", "alarm_restart"}});
+  EXPECT_EQ(reload(Swapped::Ask, true), "");
+  EXPECT_THAT(serialize(answer), HasSubstr(R"("name":"user","change":"restarted")"));
+}
+
+TEST_F(Reloading, ForeseesThatAProviderWouldDropWhatIsRegistered) {
+  start({{"clock", "clock"}, {"user", "alarm_well"}});
+  write({{"clock", "clock_no_registrar"}, {"user", "alarm_well"}});
+  EXPECT_THAT(reload(Swapped::Ask, true), HasSubstr("does not say \"registrar\""));
 }
 
 TEST_F(Reloading, LeadsNoMoreCallsToARegistrantThatIsRemovedWhileItDrains) {
