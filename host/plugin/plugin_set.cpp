@@ -210,9 +210,13 @@ struct PluginSet::State {
   }
 
   /// The reverse of `order`, which knows only those that could start as they serve now; but no
-  /// plugin before one of which any generation requires it.
+  /// plugin before one of which any generation requires it, be that one removed and still draining.
   [[nodiscard]] std::vector<const Generations*> end_order() const {
     std::vector<const Generations*> all;
+    for (const auto* others : {&joining, &parting}) {
+      for (const auto& plugin : *others)
+        all.push_back(plugin.get());
+    }
     for (auto at = order.rbegin(); at != order.rend(); ++at)
       all.push_back(plugins[*at].get());
     for (const auto& plugin : plugins) {
@@ -236,10 +240,6 @@ struct PluginSet::State {
   void each(const std::function<void(Instance& generation)>& visit) const {
     for (const auto* plugin : end_order())
       plugin->each(visit);
-    for (const auto* others : {&joining, &parting}) {
-      for (const auto& plugin : *others)
-        plugin->each(visit);
-    }
   }
 
   void stop() {

@@ -302,6 +302,16 @@ TEST_F(Reloading, LeadsNoMoreCallsToARegistrantThatIsRemovedWhileItDrains) {
   EXPECT_THAT(yard.services.metrics.text(), HasSubstr("\nswitchyard_clock_bindings 0"));
 }
 
+TEST_F(Reloading, StopsNoProviderBeforeAUserThatIsRemovedAndStillDrains) {
+  start({{"clock", "clock"}, {"user", "alarm_drains_in_abort"}});
+  write({{"clock", "clock"}});
+  EXPECT_EQ(reload(), "");
+  set->stop();
+  auto unloaded = yard.log();
+  std::erase_if(unloaded, [](const auto& line) { return line.find(" unloaded") == line.npos; });
+  EXPECT_THAT(unloaded, ElementsAre(HasSubstr("user"), HasSubstr("clock")));
+}
+
 TEST_F(Reloading, LeavesEverythingWhenAnAddressIsTaken) {
   start({{"clock", "clock"}, {"user", "alarm_well"}, {"broken", "fail_in_init"}});
   EXPECT_EQ(plugin("broken").serving().state(), PluginState::Failed);
