@@ -17,6 +17,7 @@ sy_status said(sy_status status, const sy_error& error, std::string& text) {
 }
 
 constexpr const char* kGone = "the state machine is leaving";
+constexpr const char* kGivenUp = "the state machine was told to give up";
 
 } // namespace
 
@@ -91,13 +92,15 @@ Machine::View::write(SnapshotWriter& into, const std::atomic<bool>& cancelled, s
     SnapshotWriter& writer;
     const std::atomic<bool>& cancelled;
     const std::atomic<bool>& unbound;
+    bool told_to_give_up = false;
     boost::system::error_code failed{};
   } target{into, cancelled, machine_->unbound_};
 
   const sy_raft_sink sink{
       sizeof sink, 0, &target, [](const sy_raft_sink* self, sy_bytes bytes) -> sy_status {
         auto& to = *static_cast<Into*>(self->provider_data);
-        if (to.cancelled || to.unbound) return SY_CANCELLED;
+        if (to.cancelled || to.unbound) to.told_to_give_up = true;
+        if (to.told_to_give_up) return SY_CANCELLED;
         if (const auto done = to.writer.write(view(bytes)); !done) to.failed = done.error();
         return to.failed ? SY_INTERNAL : SY_OK;
       }};
@@ -105,7 +108,8 @@ Machine::View::write(SnapshotWriter& into, const std::atomic<bool>& cancelled, s
   const auto& entry = machine_->entry_;
   const auto status = said(entry.write(entry.context, view_, &sink, &why), why, error);
   if (machine_->unbound_) return error = kGone, SY_REVOKED;
-  if (!target.failed) return status;
+  if (target.told_to_give_up) return error = kGivenUp, SY_CANCELLED;
+  if (!target.failed) return status == SY_CANCELLED ? SY_INTERNAL : status;
   error = target.failed.message();
   return SY_INTERNAL;
 }
@@ -121,13 +125,15 @@ sy_status Machine::restore(
     SnapshotReader reader;
     const std::atomic<bool>& cancelled;
     const std::atomic<bool>& unbound;
+    bool told_to_give_up = false;
     boost::system::error_code failed{};
   } origin{SnapshotReader{file}, cancelled, unbound_};
 
   const sy_raft_source source{
       sizeof source, 0, &origin, [](const sy_raft_source* self, sy_bytes* bytes) -> sy_status {
         auto& from = *static_cast<From*>(self->provider_data);
-        if (from.cancelled || from.unbound) return SY_CANCELLED;
+        if (from.cancelled || from.unbound) from.told_to_give_up = true;
+        if (from.told_to_give_up) return SY_CANCELLED;
         const auto next = from.reader.next();
         if (!next) {
           from.failed = next.error();
@@ -139,9 +145,11 @@ sy_status Machine::restore(
   auto why = make_error();
   const auto status =
       said(entry_.restore(entry_.context, file->meta().index, &source, &why), why, error);
-  if (!origin.failed && !unbound_) return status;
+  if (!origin.failed && !unbound_ && !origin.told_to_give_up)
+    return status == SY_CANCELLED ? SY_INTERNAL : status;
   if (status == SY_OK) restored(false);
-  if (!origin.failed) return error = kGone, SY_REVOKED;
+  if (!origin.failed && unbound_) return error = kGone, SY_REVOKED;
+  if (!origin.failed) return error = kGivenUp, SY_CANCELLED;
   error = file->name() + ": " + origin.failed.message();
   return SY_INTERNAL;
 }

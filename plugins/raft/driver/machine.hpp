@@ -59,6 +59,8 @@ public:
     /// Releases it; the registrant has been held meanwhile.
     ~View();
 
+    /// SY_CANCELLED when, and only when, it has been told of `cancelled`: whatever it has said to
+    /// that, it has not written all.
     sy_status write(SnapshotWriter& into, const std::atomic<bool>& cancelled, std::string& error);
 
   private:
@@ -70,6 +72,7 @@ public:
   /// Null on failure; `error` is empty when it is leaving.
   [[nodiscard]] std::unique_ptr<View> capture(std::string& error) const;
 
+  /// SY_CANCELLED as View::write(); nothing is beside the present state then.
   sy_status restore(
       const std::shared_ptr<const SnapshotFile>& file,
       const std::atomic<bool>& cancelled,

@@ -72,7 +72,10 @@ public:
     entry.write = [](void* self, void*, const sy_raft_sink* sink, sy_error*) -> sy_status {
       book(self).writes = true;
       const std::lock_guard idle{book(self).writing};
-      return sink->write(sink, {"book", 4});
+      while (book(self).dawdles && sink->write(sink, {}) == SY_OK)
+        std::this_thread::yield();
+      static_cast<void>(sink->write(sink, {"book", 4})); // raft knows what it has said
+      return SY_OK;
     };
     entry.release = [](void*, void*) {};
     entry.restore =
@@ -87,7 +90,9 @@ public:
           }
           book(self).applies = true;
           const std::lock_guard idle{book(self).busy};
-          book(self).read_on = source->read(source, &bytes);
+          if (book(self).reads_on) book(self).read_on = source->read(source, &bytes);
+          while (book(self).dawdles && source->read(source, &bytes) == SY_OK)
+            std::this_thread::yield();
           if (book(self).taken == "no book") return fill(error, SY_INVALID, "this is no book");
           book(self).has_two = true;
           return sy_status{SY_OK};
@@ -125,11 +130,12 @@ public:
   std::mutex writing;
   std::atomic<bool> writes = false;       ///< write() has been called
   std::atomic<sy_status> read_on = SY_OK; ///< what restore() has heard last, after `busy`
-  std::atomic<bool> dawdles = false;      ///< in apply(), until it may give up
+  std::atomic<bool> dawdles = false;      ///< in those three, until it may give up
   std::atomic<bool> leaving = false;
   std::atomic<int> visits = 0; ///< that have not ended: it could not leave
   sy_status says = SY_OK;      ///< to every command
   bool persistent = false;     ///< before it is a machine
+  bool reads_on = true;        ///< in restore(), after `busy`
   bool keeps = true;           ///< what it has restored
 
 private:

@@ -377,6 +377,30 @@ TEST_F(RaftTrouble, EndsWithoutWaitingForABatch) {
   EXPECT_EQ(apply("c"), "3");
 }
 
+TEST_F(RaftTrouble, KeepsNoSnapshotThatWasCutShortWhateverTheStateMachineSays) {
+  lead_with_one();
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  const auto whole = snapshot_on_disk()->meta();
+  EXPECT_EQ(apply("b"), "2");
+  one.writes = false;
+  one.dawdles = true;
+  static_cast<void>(begin_call(Call::Snapshot{}));
+  ASSERT_TRUE(comes([&] { return one.writes.load(); }));
+  node->let_go();
+  EXPECT_EQ(snapshot_on_disk()->meta(), whole);
+}
+
+TEST_F(RaftTrouble, NorAStateThatWasRestoredInPart) {
+  lead_with_one();
+  ASSERT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  two.dawdles = true;
+  auto* gone = one.registration();
+  node->exchange(std::span{&gone, 1}, two.machine());
+  ASSERT_TRUE(comes([&] { return two.applies.load(); }));
+  node->let_go();
+  EXPECT_EQ(two.restored().second, 0U);
+}
+
 TEST_F(RaftTrouble, TakesACancelThatNobodyHasAskedForAsAFailure) {
   lead_with_one();
   one.says = SY_CANCELLED;
@@ -794,6 +818,7 @@ TEST_F(RaftReceiving, CountsNoContactSinceItAppliesNothing) {
 class RaftRestoring : public RaftReceiving {
 protected:
   RaftRestoring() {
+    one.reads_on = false; // what comes meanwhile is too late to cancel it
     make();
     begin_with(one);
     send(0, "a book");
