@@ -116,14 +116,14 @@ Machine::View::write(SnapshotWriter& into, const std::atomic<bool>& cancelled, s
 
 sy_status Machine::restore(
     const std::shared_ptr<const SnapshotFile>& file,
-    const std::atomic<bool>& cancelled,
+    const std::function<bool()>& cancelled,
     std::string& error) const {
   const Visit visit{journal_, registration_};
   if (!visit) return error = kGone, SY_REVOKED;
 
   struct From {
     SnapshotReader reader;
-    const std::atomic<bool>& cancelled;
+    const std::function<bool()>& cancelled;
     const std::atomic<bool>& unbound;
     bool told_to_give_up = false;
     boost::system::error_code failed{};
@@ -132,7 +132,7 @@ sy_status Machine::restore(
   const sy_raft_source source{
       sizeof source, 0, &origin, [](const sy_raft_source* self, sy_bytes* bytes) -> sy_status {
         auto& from = *static_cast<From*>(self->provider_data);
-        if (from.cancelled || from.unbound) from.told_to_give_up = true;
+        if (from.cancelled() || from.unbound) from.told_to_give_up = true;
         if (from.told_to_give_up) return SY_CANCELLED;
         const auto next = from.reader.next();
         if (!next) {

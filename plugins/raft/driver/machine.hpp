@@ -9,6 +9,7 @@
 #include <plugins/raft/snapshot/snapshot_file.hpp>
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -75,7 +76,7 @@ public:
   /// SY_CANCELLED as View::write(); nothing is beside the present state then.
   sy_status restore(
       const std::shared_ptr<const SnapshotFile>& file,
-      const std::atomic<bool>& cancelled,
+      const std::function<bool()>& cancelled,
       std::string& error) const;
   void restored(bool keep) const;
   void tell(const LeaderChanged& change) const;

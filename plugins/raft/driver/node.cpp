@@ -110,6 +110,7 @@ void Node::work() {
       machine_runs_ = true;
       run_machine(lock);
       machine_runs_ = false;
+      if (quiet_) progress_.notify_all();
     }
   }
 }

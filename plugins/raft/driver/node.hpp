@@ -27,6 +27,8 @@ struct NodeSettings {
   std::uint64_t snapshot_threshold = 16384; ///< entries after which a snapshot is taken
   std::uint64_t entry_bytes_max = 64U << 20;
   std::chrono::nanoseconds write_limit = std::chrono::seconds{10}; ///< then the disk stands still
+  /// How long quiet() waits for the disk and for the state machine; the host waits for 10 s.
+  std::chrono::nanoseconds quiet_limit = std::chrono::seconds{4};
 };
 
 /// Who has sent a request: a connection.
@@ -107,8 +109,8 @@ public:
   /// changed.
   void step_aside();
 
-  /// Lets nothing change any more, and returns once all is durable and the answers that have waited
-  /// for that are posted to their loops. Throws Failure.
+  /// Lets nothing change any more, and returns once all is durable, the answers that have waited
+  /// for that are posted to their loops, and the state machine is in no call. Throws Failure.
   [[nodiscard]] HandOver quiet();
 
   /// Takes no event any more: when quiet() has failed, before go_on().

@@ -139,10 +139,11 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   auto at = machine->applied();
   std::string error;
   auto status = at ? SY_OK : SY_REVOKED;
+  const auto cancelled = [this] { return cancelled_.load(); };
   if (at && snapshot && *at < snapshot->meta().index) {
     if (*at != 0 && lacks_no_command(*at, snapshot->meta().index)) {
       at = snapshot->meta().index; // to restore would take as long as the state is large
-    } else if ((status = machine->restore(snapshot, cancelled_, error)) == SY_OK) {
+    } else if ((status = machine->restore(snapshot, cancelled, error)) == SY_OK) {
       machine->restored(true);
       at = machine->applied();
     }
@@ -151,6 +152,7 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   const auto marked = foreign.is_there();
   lock.lock();
   if (machine_ != machine || ending_ || quiet_) return false; // overwritten_ may be handed over
+  if (status == SY_CANCELLED) return false; // for a hand-over that has come to nothing
   if (status == SY_REVOKED || !at) {
     machine_ = nullptr; // it is about to be unbound
     return false;
@@ -356,7 +358,8 @@ void Node::restore_received(std::unique_lock<std::mutex>& lock) {
   lock.unlock();
   std::string error;
   auto status = SY_OK;
-  if (useful && machine) status = machine->restore(receipt->file, receipt->cancelled, error);
+  const auto cancelled = [&] { return receipt->cancelled || cancelled_; };
+  if (useful && machine) status = machine->restore(receipt->file, cancelled, error);
   if (receipt->call && (!machine || status == SY_REVOKED)) { // the log stays what it is
     status = SY_AGAIN;
     machine = nullptr;
@@ -366,7 +369,7 @@ void Node::restore_received(std::unique_lock<std::mutex>& lock) {
     machine = nullptr;
   }
   lock.lock();
-  if (ending_ || quiet_) {
+  if (ending_ || quiet_ || (status == SY_CANCELLED && !receipt->cancelled)) {
     to_restore_.insert(to_restore_.begin(), request);
     lock.unlock();
     if (useful && machine && status == SY_OK) machine->restored(false);
@@ -472,7 +475,7 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
       if (!file) {
         static_cast<void>(disk_->remove(snapshot_name(meta, SnapshotOrigin::Taken)));
       }
-      if (written == SY_REVOKED) why.clear();
+      if (written == SY_REVOKED || written == SY_CANCELLED) why.clear();
       snapshot_taken(captured, std::move(file), why);
     });
   }
@@ -487,7 +490,7 @@ void Node::refuse_snapshot_calls(std::unique_lock<std::mutex>& lock) {
   tell_ended(effects, lock);
 }
 
-/// Without a file `error` says why; empty: the state machine leaves, and the next one is asked.
+/// Without a file `error` says why; empty: it or raft was to be replaced, and it is tried again.
 void Node::snapshot_taken(
     const Captured& captured, std::shared_ptr<const SnapshotFile> file, const std::string& error) {
   const auto& meta = captured.meta;
@@ -496,12 +499,14 @@ void Node::snapshot_taken(
     const std::lock_guard lock{mutex_};
     taking_snapshot_ = false;
     work_.notify_one();
+    if (quiet_) progress_.notify_all();
+    if (!file && error.empty()) snapshot_tried_ = 0;
     if (closed()) return;
     const auto calls = std::exchange(captured_for_, {});
     if (!file && error.empty()) {
-      snapshot_tried_ = 0;
       for (const auto call : calls)
-        calls_.finish(call, SY_AGAIN, 0, "the state machine leaves", effects.finished);
+        calls_.finish(
+            call, SY_AGAIN, 0, "the state machine or raft was to be replaced", effects.finished);
     } else if (!file) {
       host_.log(SY_LOG_ERROR, "no snapshot could be taken: " + error);
       for (const auto call : calls)

@@ -10,9 +10,6 @@ namespace {
 /// host has a limit of its own for the pause, of 1 s.
 constexpr std::chrono::milliseconds kAsideLimit{500};
 
-/// How long what is on its way to the disk may take; the host waits for 10 s.
-constexpr std::chrono::seconds kDiskLimit{4};
-
 [[noreturn]] void refuse(const std::string& what) {
   throw Failure{SY_INVALID, "the data directory is not what was handed over: " + what};
 }
@@ -58,7 +55,9 @@ void Node::step_aside() {
 HandOver Node::quiet() {
   std::unique_lock lock{mutex_};
   quiet_ = true;
-  const bool written = progress_.wait_for(lock, kDiskLimit, [this] {
+  cancelled_ = true;
+  const auto limit = std::chrono::steady_clock::now() + settings_.quiet_limit;
+  const bool written = progress_.wait_until(lock, limit, [this] {
     return core_->halted() || (!writing_ && begun_ == wanted_ && !log_->has_batch());
   });
   if (core_->halted()) throw Failure{SY_INTERNAL, disk_error_};
@@ -67,6 +66,13 @@ HandOver Node::quiet() {
   for (std::uint32_t loop = 0; loop < deliveries_.size(); ++loop) {
     if (!deliveries_[loop].empty())
       static_cast<void>(loops_.post(loop, [this, loop] { flush(loop); }));
+  }
+  // let_go() would wait for it as long as it takes, and there is no way back from there.
+  if (!progress_.wait_until(lock, limit, [this] { return !machine_runs_ && !taking_snapshot_; })) {
+    throw Failure{
+        SY_BUSY,
+        machine_runs_ ? "a call of the state machine has not returned: try again when it has"
+                      : "a snapshot is still being written: try again when it is"};
   }
   led_ = core_->role() == Role::Leader;
   return {
@@ -110,6 +116,7 @@ void Node::go_on() {
   {
     const std::lock_guard lock{mutex_};
     refusing_ = quiet_ = home_posted_ = false;
+    cancelled_ = false;
     work_.notify_one();
   }
   turn([this](Core& core, Time time, Effects& effects) {

@@ -401,6 +401,24 @@ TEST_F(RaftTrouble, NorAStateThatWasRestoredInPart) {
   EXPECT_EQ(two.restored().second, 0U);
 }
 
+TEST_F(RaftTrouble, GoesOnInsteadOfWaitingForAStateMachineThatDoesNotReturn) {
+  auto impatient = settings();
+  impatient.quiet_limit = 0s;
+  lead_an_agreeable_one(impatient);
+  const auto refused_beside = [&](auto call, std::mutex& in, std::atomic<bool>& begun) {
+    const std::lock_guard held{in};
+    begun = false;
+    auto ended = begin_call(std::move(call));
+    EXPECT_TRUE(comes([&] { return begun.load(); }));
+    EXPECT_THROW(static_cast<void>(node->quiet()), Failure);
+    host.on_loop(0, [this] { node->go_on(); });
+    return ended;
+  };
+  EXPECT_EQ(refused_beside(Call::Propose{"b", {}}, one.busy, one.applies).get().result, "2");
+  EXPECT_EQ(refused_beside(Call::Snapshot{}, one.writing, one.writes).get().status, SY_OK);
+  EXPECT_EQ(trouble(), "");
+}
+
 TEST_F(RaftTrouble, TakesACancelThatNobodyHasAskedForAsAFailure) {
   lead_with_one();
   one.says = SY_CANCELLED;
@@ -853,13 +871,24 @@ TEST_F(RaftRestoring, TakesOneSnapshotAfterTheOther) {
 
 /// The next version is told of a log without it; the leader sends it again.
 TEST_F(RaftRestoring, HandsOverNothingThatIsNotInstalled) {
+  one.dawdles = true;
+  busy.unlock();
   node->step_aside();
   const auto handed = node->quiet();
   EXPECT_EQ(handed.last_index, 0);
-  busy.unlock();
   node->let_go();
   node->take_over(handed, node->lock());
   EXPECT_EQ(snapshot_on_disk(), nullptr);
+}
+
+TEST_F(RaftRestoring, RestoresAnewWhenItIsNotReplacedAfterAll) {
+  one.dawdles = true;
+  busy.unlock();
+  static_cast<void>(node->quiet());
+  one.dawdles = false;
+  host.on_loop(0, [this] { node->go_on(); });
+  EXPECT_TRUE(comes([&] { return one.restored().second == request.last_index; }));
+  EXPECT_EQ(trouble(), "");
 }
 
 } // namespace
