@@ -88,6 +88,7 @@ void Node::run_machine(std::unique_lock<std::mutex>& lock) {
       lock.unlock();
       machine->restored(true);
       const auto has = machine->applied();
+      if (has > index) ForeignMark{*disk_, *has}.make(); // or the next start would go on from there
       lock.lock();
       if (machine != machine_) return;
       machine_has(has, index);
@@ -139,16 +140,19 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   auto at = machine->applied();
   std::string error;
   auto status = at ? SY_OK : SY_REVOKED;
+  bool restored = false;
   const auto cancelled = [this] { return cancelled_.load(); };
   if (at && snapshot && *at < snapshot->meta().index) {
     if (*at != 0 && lacks_no_command(*at, snapshot->meta().index)) {
       at = snapshot->meta().index; // to restore would take as long as the state is large
     } else if ((status = machine->restore(snapshot, cancelled, error)) == SY_OK) {
       machine->restored(true);
+      restored = true;
       at = machine->applied();
     }
   }
   const ForeignMark foreign{*disk_, at.value_or(0)};
+  if (restored && at > snapshot->meta().index) foreign.make();
   const auto marked = foreign.is_there();
   lock.lock();
   if (machine_ != machine || ending_ || quiet_) return false; // overwritten_ may be handed over
@@ -161,7 +165,7 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
     machine_failed("the snapshot cannot be restored: " + error);
     return false;
   }
-  if (snapshot && *at < snapshot->meta().index) {
+  if (restored && *at != snapshot->meta().index) {
     machine_has(at, snapshot->meta().index);
     return false;
   }
@@ -270,6 +274,12 @@ void Node::machine_has(std::optional<std::uint64_t> applied, std::uint64_t resto
     return machine_failed(
         "the state machine has not kept the snapshot that it restored: its disk may be full. Make "
         "room, and swap its plugin or restart");
+  }
+  if (applied && *applied > restored) { // commands up to there would be passed over
+    return machine_failed(
+        "the state machine says that it has applied " + std::to_string(*applied) +
+        " after it has restored a snapshot of entry " + std::to_string(restored) +
+        ": that is a fault of its plugin");
   }
   // Also where that is less than before: after a restart a persistent one is ahead of what is known
   // to be committed, and a leader's snapshot may take it back.

@@ -100,7 +100,7 @@ public:
     entry.restored = [](void* self, std::uint32_t keep) {
       const std::lock_guard lock{book(self).mutex};
       book(self).has_two = false;
-      if (keep != 0 && book(self).keeps) book(self).last = book(self).beside;
+      if (keep != 0 && book(self).keeps) book(self).last = book(self).beside + book(self).boasts;
     };
     return std::make_shared<Machine>(kJournal, registration(), entry);
   }
@@ -137,6 +137,7 @@ public:
   bool persistent = false;     ///< before it is a machine
   bool reads_on = true;        ///< in restore(), after `busy`
   bool keeps = true;           ///< what it has restored
+  std::uint64_t boasts = 0;    ///< of so many entries more than it has restored
 
 private:
   static Book& book(void* self) { return *static_cast<Book*>(self); }

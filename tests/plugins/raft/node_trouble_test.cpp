@@ -419,6 +419,26 @@ TEST_F(RaftTrouble, GoesOnInsteadOfWaitingForAStateMachineThatDoesNotReturn) {
   EXPECT_EQ(trouble(), "");
 }
 
+TEST_F(RaftTrouble, PassesNoCommandOverForAStateMachineThatSaysMoreThanItHasRestored) {
+  lead_with_one();
+  one.boasts = 1000;
+  const auto restored = begin_call(Call::Restore{file_of("another book"), 0}).get();
+  EXPECT_THAT(restored.error, testing::HasSubstr("after it has restored a snapshot of entry"));
+
+  two.boasts = 1;
+  auto* gone = one.registration();
+  node->exchange(std::span{&gone, 1}, two.machine());
+  ASSERT_TRUE(comes([&] { return !trouble().empty(); }));
+  EXPECT_THAT(trouble(), testing::HasSubstr("after it has restored a snapshot of entry"));
+
+  EXPECT_TRUE(adds_nonvoter("s3")); // the log is as long as it says
+  restart();
+  node->begin({});
+  node->bind(two.machine());
+  ASSERT_TRUE(comes([&] { return !trouble().empty(); }));
+  EXPECT_THAT(trouble(), testing::HasSubstr("not the log it was made from"));
+}
+
 TEST_F(RaftTrouble, TakesACancelThatNobodyHasAskedForAsAFailure) {
   lead_with_one();
   one.says = SY_CANCELLED;
