@@ -176,6 +176,7 @@ void Node::let_go() {
     deliveries.clear();
   ballot_to_write_.reset();
   unannounced_.reset();
+  overtaken_ = 0;
   leadership_.reset();
   close();
 }

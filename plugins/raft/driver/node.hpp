@@ -425,6 +425,7 @@ private:
   std::vector<CallId> snapshot_calls_;  ///< that wait for a capture
   std::vector<CallId> captured_for_;    ///< that wait for the snapshot which is being written
   std::optional<Captured> unannounced_; ///< durable, but the state machine is not so far
+  unsigned overtaken_ = 0;              ///< such ones in a row, by the next
   std::uint64_t machine_durable_ = 0;
   std::atomic<bool> cancelled_ = false;
 

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kBatchEntries = 512;
 constexpr std::size_t kBatchBytes = 4U << 20;
+constexpr unsigned kDoublingsMax = 16;
 
 /// An entry of the log: looked up under the lock, read without it.
 class Read {
@@ -415,18 +416,19 @@ void Node::restore_received(std::unique_lock<std::mutex>& lock) {
 
 void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   const bool asked = !snapshot_calls_.empty();
-  const auto taken = std::max(snapshot_ ? snapshot_->meta().index : 0, snapshot_tried_);
+  // The core may not know yet of the latest.
+  const auto have = snapshot_ ? snapshot_->meta().index : 0;
+  // Twice as far each time, or durable() of a slow state machine would never reach the latest.
+  const auto distance = settings_.snapshot_threshold << std::min(overtaken_, kDoublingsMax);
   // One that has failed may have part of a batch in its state, behind applied_.
   if (taking_snapshot_ || restored_ != 0 || !machine_usable() || !machine_placed_) return;
   if (can_mend_snapshot()) {
     mend_untried_ = false;
-  } else if (!asked && applied_ < taken + settings_.snapshot_threshold) {
+  } else if (!asked && applied_ < std::max(have, snapshot_tried_) + distance) {
     return;
   }
 
   Effects effects;
-  // The core may not know yet of the latest.
-  const auto have = snapshot_ ? snapshot_->meta().index : 0;
   const auto point = applied_ > have ? core_->snapshot_point(applied_) : std::nullopt;
   if (!point) {
     for (const auto call : std::exchange(snapshot_calls_, {})) {
@@ -527,7 +529,7 @@ void Node::snapshot_taken(
       auto outdated = file;
       if (!snapshot_ || snapshot_->meta().index < meta.index) {
         outdated = std::exchange(snapshot_, file);
-        unannounced_ = captured;
+        if (std::exchange(unannounced_, captured)) ++overtaken_;
         announce_saved();
       }
       if (outdated) {
@@ -549,6 +551,7 @@ void Node::announce_saved() {
   const auto behind =
       machine_ && machine_->persistent() && machine_durable_ < unannounced_->last_command;
   if (behind && !(known_snapshot_ && unreadable_ == known_snapshot_->meta())) return;
+  overtaken_ = 0;
   // To close the last descriptor of a removed file frees its blocks, which takes time.
   files_.post([old = std::exchange(known_snapshot_, snapshot_)] {});
   core_->snapshot_saved(std::exchange(unannounced_, {})->meta, now());

@@ -66,6 +66,7 @@ public:
       book(self).stands = is != 0;
     };
     entry.capture = [](void* self, void** view, sy_error*) -> sy_status {
+      ++book(self).captures;
       *view = self;
       return SY_OK;
     };
@@ -131,6 +132,7 @@ public:
   std::atomic<bool> writes = false;       ///< write() has been called
   std::atomic<sy_status> read_on = SY_OK; ///< what restore() has heard last, after `busy`
   std::atomic<bool> dawdles = false;      ///< in those three, until it may give up
+  std::atomic<int> captures = 0;
   std::atomic<bool> leaving = false;
   std::atomic<int> visits = 0; ///< that have not ended: it could not leave
   sy_status says = SY_OK;      ///< to every command

@@ -471,6 +471,27 @@ TEST_F(RaftTrouble, HasTheSnapshotThatItSendsUntilTheNextOneIsSent) {
   EXPECT_EQ(node->snapshot_of(first), nullptr);
 }
 
+/// Or one that is always more than the threshold behind would never have the log cut.
+TEST_F(RaftTrouble, WaitsTwiceAsLongAfterASnapshotThatTheStateMachineHasNotReached) {
+  auto eager = settings();
+  eager.snapshot_threshold = 10;
+  one.persistent = true;
+  lead_an_agreeable_one(eager);
+  const auto commands_until_the_next = [&] {
+    apply("b");
+    EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+    const int before = one.captures;
+    int commands = 0;
+    for (; one.captures == before && commands < 100; ++commands)
+      apply("c"); // which may end before the capture behind it
+    return commands;
+  };
+  EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  EXPECT_THAT(commands_until_the_next(), testing::AnyOf(20, 21));
+  node->durable(UINT64_MAX);
+  EXPECT_THAT(commands_until_the_next(), testing::AnyOf(10, 11));
+}
+
 /// No state machine says durable() of an entry that is no command.
 TEST_F(RaftTrouble, WaitsForNoMoreThanTheLastCommandOfASnapshot) {
   one.persistent = true;
