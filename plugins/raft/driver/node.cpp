@@ -337,7 +337,10 @@ void Node::exchange(
   const std::lock_guard lock{mutex_};
   const bool leaves = machine_ && std::ranges::find(gone, machine_->registration()) != gone.end();
   if (machine_ && !leaves && come) {
-    throw Failure{SY_EXISTS, "another state machine is registered already"};
+    throw Failure{
+        SY_EXISTS,
+        "another state machine is registered already; one that a reload has removed is until the "
+        "end of its drain"};
   }
   if (!leaves && !come) return;
   if (leaves) machine_->unbound();
@@ -460,7 +463,8 @@ void Node::health() {
   const std::lock_guard lock{mutex_};
   if (!disk_error_.empty()) throw Failure{SY_INTERNAL, disk_error_};
   if (disk_stands_still()) throw Failure{SY_TIMED_OUT, kDiskStandsStill};
-  if (!machine_error_.empty()) throw Failure{SY_INTERNAL, machine_error_};
+  if (!machine_error_.empty())
+    throw Failure{SY_INTERNAL, "nothing more is applied: " + machine_error_};
   if (!snapshot_error_.empty()) throw Failure{SY_INTERNAL, snapshot_error_};
   if (snapshot_is_unreadable()) throw Failure{SY_INTERNAL, kSnapshotUnreadable};
   if (core_ && core_->role() != Role::Leader && core_->contradicted_since()) {

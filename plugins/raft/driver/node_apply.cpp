@@ -159,6 +159,8 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   if (machine_ != machine || ending_ || quiet_) return false; // overwritten_ may be handed over
   if (status == SY_CANCELLED) return false; // for a hand-over that has come to nothing
   if (status == SY_REVOKED || !at) {
+    if (at)
+      host_.log(SY_LOG_WARN, "nothing is applied until another state machine comes: " + error);
     machine_ = nullptr; // it is about to be unbound
     return false;
   }
