@@ -432,6 +432,7 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
 
   Effects effects;
   const auto point = applied_ > have ? core_->snapshot_point(applied_) : std::nullopt;
+  if (!point && applied_ < apply_to_) return; // behind the next batch, which is due
   if (!point) {
     for (const auto call : std::exchange(snapshot_calls_, {})) {
       if (have == applied_ && snapshot_is_unreadable()) {
