@@ -4,6 +4,8 @@
 #include <atomic>
 #include <csetjmp>
 #include <csignal>
+#include <ctime>
+#include <unistd.h>
 #include <unwind.h>
 #include <utility>
 
@@ -69,8 +71,10 @@ _Unwind_Reason_Code look_at(_Unwind_Context* frame, void* argument) {
   return walk.caller || ++walk.frames == kFramesMax ? _URC_END_OF_STACK : _URC_NO_REASON;
 }
 
+/// Takes no lock and no memory (_dl_find_object), unless somebody has called __register_frame, as
+/// compilers at run time do: then it may wait for what the interrupted code holds.
 void unwind(Walk& walk) {
-  _Unwind_Backtrace(&look_at, &walk); // takes no lock and no memory: _dl_find_object(3)
+  _Unwind_Backtrace(&look_at, &walk);
 }
 
 /// A call through a wild pointer ends where there is nothing to unwind by.
@@ -80,7 +84,20 @@ void guess(Walk& walk) {
 
 thread_local constinit sigjmp_buf* way_out = nullptr;
 
-/// Ends `step` where it reads what is not mapped.
+/// Sends the calling thread SIGSEGV in a second. Nothing when there is no timer to be had.
+std::optional<timer_t> fault_soon() noexcept {
+  sigevent fault{};
+  fault.sigev_notify = SIGEV_THREAD_ID;
+  fault.sigev_signo = SIGSEGV;
+  fault._sigev_un._tid = ::gettid(); // glibc 2.36 has no other name for it
+  timer_t timer{};
+  if (::timer_create(CLOCK_MONOTONIC, &fault, &timer) != 0) return std::nullopt;
+  const itimerspec soon{.it_interval = {}, .it_value = {1, 0}};
+  ::timer_settime(timer, 0, &soon, nullptr);
+  return timer;
+}
+
+/// Ends `step` where it reads what is not mapped, or waits.
 void with_a_way_out(void (*step)(Walk&), Walk& walk) noexcept {
   sigset_t faults;
   sigset_t mask;
@@ -88,9 +105,14 @@ void with_a_way_out(void (*step)(Walk&), Walk& walk) noexcept {
   sigaddset(&faults, SIGSEGV);
   sigaddset(&faults, SIGBUS);
   ::pthread_sigmask(SIG_UNBLOCK, &faults, &mask);
+  static thread_local constinit std::optional<timer_t> timer; // a local one is lost in the jump
   sigjmp_buf here;
-  way_out = &here;
-  if (sigsetjmp(here, 0) == 0) step(walk); // NOLINT: no destructor is passed over
+  if (sigsetjmp(here, 0) == 0) { // NOLINT: no destructor is passed over
+    way_out = &here;
+    timer = fault_soon();
+    step(walk);
+  }
+  if (const auto armed = std::exchange(timer, std::nullopt)) ::timer_delete(*armed);
   way_out = nullptr;
   ::pthread_sigmask(SIG_SETMASK, &mask, nullptr);
 }

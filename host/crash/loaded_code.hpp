@@ -53,7 +53,7 @@ private:
 [[nodiscard]] std::optional<CodePlace> place_of(const ucontext_t& context) noexcept;
 
 /// First thing in a handler of SIGSEGV and SIGBUS. Does not return when place_of() has run into the
-/// fault, on a stack that is damaged: that goes on with what it has.
+/// fault, on a stack that is damaged, or has given itself up: that goes on with what it has.
 void leave_faulting_search() noexcept;
 
 } // namespace switchyard::host

@@ -18,6 +18,9 @@
 #include <functional>
 #include <thread>
 #include <unistd.h>
+#include <unwind.h>
+
+extern "C" void __register_frame(void* table); // NOLINT: libgcc's
 
 namespace switchyard::host {
 namespace {
@@ -180,6 +183,18 @@ TEST_F(CrashBox, FindsThePluginThatHasCalledThroughAWildPointer) {
     EXPECT_EQ(crash(call), SIGSEGV);
     EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGSEGV, ""})) << wild;
   }
+}
+
+// libgcc reads what was registered under its lock, at the first search behind that.
+TEST_F(CrashBox, EndsAlthoughTheUnwinderIsHeldByWhatHasCrashed) {
+  const Code frames;
+  const auto under_its_lock = [&] {
+    __register_frame(frames.begin);
+    ::mprotect(frames.begin, Code::kSize, PROT_NONE);
+    _Unwind_Backtrace([](_Unwind_Context*, void*) { return _URC_NO_REASON; }, nullptr);
+  };
+  EXPECT_EQ(crash(under_its_lock), SIGSEGV);
+  EXPECT_TRUE(take_crash_record(file()));
 }
 
 TEST_F(CrashBox, NamesThePluginThatHasLeftNoFrame) {
