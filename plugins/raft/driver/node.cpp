@@ -339,8 +339,8 @@ void Node::exchange(
   if (machine_ && !leaves && come) {
     throw Failure{
         SY_EXISTS,
-        "another state machine is registered already; one that a reload has removed is until the "
-        "end of its drain"};
+        "another state machine is registered already: remove its plugin, and try again once that "
+        "has drained"};
   }
   if (!leaves && !come) return;
   if (leaves) machine_->unbound();
