@@ -186,7 +186,7 @@ void Server::let_go() {
   if (!machine) return;
   leadership_.set_open(false);
   router_.resume(); // who waits for it to catch up waits for the next version now
-  closed_ = machine->closed();
+  closed_ = machine->close();
   machine.reset();
   static_cast<void>(closed_.wait_for(kReadersLimit)); // else it cannot be opened, which says so
   look_for_successor(Workers::Clock::now() + config_.rpc_hold_timeout);

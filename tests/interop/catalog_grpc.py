@@ -177,9 +177,11 @@ class Services(unittest.TestCase):
         ))  # fmt: skip
         with contextlib.closing(Speaker(server.address)) as speaker:
             speaker.ask("Catalog.Register", CHANGE | {"Node": "n1", "Address": "10.0.0.1"})
+            many = [{"Service": {"Verb": "set", "Node": "n1", "Service": {"ID": f"web{at}", "Service": "web"}}} for at in range(200)]
+            speaker.ask("Txn.Apply", CHANGE | {"Ops": many})  # so a query is reading when the state is closed
         channel = self.enterContext(grpc.insecure_channel(text(server.addresses["external"])))
         query = channel.unary_unary(f"/{dns}.DNSService/Query", response_deserializer=message(f"{dns}.QueryResponse").FromString)
-        asked = message(f"{dns}.QueryRequest")(msg=dns_query.query(7, "n1.node.consul", dns_query.A), protocol=2).SerializeToString()
+        asked = message(f"{dns}.QueryRequest")(msg=dns_query.query(7, "web.service.consul", dns_query.A), protocol=2).SerializeToString()
         answered = queue.SimpleQueue()
 
         def ask():

@@ -47,8 +47,8 @@ public:
   /// As Store::damage(), of the state now.
   [[nodiscard]] std::string damage() const { return store()->damage(); }
 
-  /// Ready once this has gone and nobody reads its state any more. For one caller.
-  [[nodiscard]] std::future<void> closed() { return store()->closed(); }
+  /// As Store::close(), once raft calls this no more.
+  [[nodiscard]] std::future<void> close() { return store()->close(); }
 
   /// Snapshots that are being written or read end soon, with Failure: raft has others later. Any
   /// thread.

@@ -320,6 +320,16 @@ Store::Store(const std::string& directory, Durable durable, Complain complain)
 }
 
 Store::~Store() {
+  flush_at_end();
+}
+
+std::future<void> Store::close() {
+  flush_at_end();
+  return closed_->get_future();
+}
+
+void Store::flush_at_end() noexcept {
+  if (std::exchange(ended_, true)) return;
   try {
     flush_and_wait();
   } catch (const std::exception&) { // raft's log has it still

@@ -152,21 +152,24 @@ public:
   /// Returns when what is committed is durable. Throws Failure.
   void flush_and_wait();
 
-  /// Ready once this has gone and nobody reads what it was any more: the directory may be opened
-  /// again. For one caller.
-  [[nodiscard]] std::future<void> closed() { return closed_->get_future(); }
+  /// Does now what the destructor would wait for: that may fall to a thread that only reads. The
+  /// result is ready once this has gone and nobody reads what it was any more: the directory may be
+  /// opened again. Once, after the last commit.
+  [[nodiscard]] std::future<void> close();
 
 private:
   class Flushes;
 
   void write(rocksdb::WriteBatch& batch, std::uint64_t index);
   void flush(bool wait);
+  void flush_at_end() noexcept;
 
   const std::shared_ptr<Flushes> flushes_;
   const std::shared_ptr<std::promise<void>> closed_ = std::make_shared<std::promise<void>>();
   std::shared_ptr<Database> database_;
   RecentRecords recent_;
   std::uint64_t written_ = 0; ///< the index that the database has
+  bool ended_ = false;
   mutable std::mutex mutex_;
   std::shared_ptr<const Snapshot> latest_;
 };

@@ -227,6 +227,18 @@ TEST(Store, TellsWhatIsDurableAndHasItAgain) {
   EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"kb"});
 }
 
+TEST(Store, IsFlushedByWhoClosesItAndNotByItsLastReader) {
+  std::atomic<std::uint64_t> durable = 0;
+  TemporaryStore store{[&](std::uint64_t index) { durable = index; }};
+  store.apply(3, [](Transaction& transaction) { transaction.put("ka", "1"); });
+  const auto closed = store->close();
+  EXPECT_EQ(durable, 3U);
+  EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"ka"});
+  EXPECT_EQ(closed.wait_for(std::chrono::seconds{0}), std::future_status::timeout);
+  store.reopen();
+  EXPECT_EQ(closed.wait_for(std::chrono::seconds{0}), std::future_status::ready);
+}
+
 TEST(Store, KeepsNothingOfChangesThatAreGivenUp) {
   TemporaryStore store;
   store.apply(1, [](Transaction& transaction) { transaction.put("ka", "1"); });
