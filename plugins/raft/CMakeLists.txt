@@ -18,7 +18,7 @@ add_library(plugin_raft STATIC
   driver/calls.cpp driver/config.cpp driver/hand_over.cpp driver/inbound.cpp driver/machine.cpp driver/node.cpp
   driver/node_actions.cpp driver/node_apply.cpp driver/node_calls.cpp driver/node_disk.cpp driver/node_hand_over.cpp
   driver/node_loops.cpp driver/node_restore.cpp driver/outbound.cpp
-  driver/outbounds.cpp driver/wire.cpp
+  driver/outbounds.cpp driver/stored.cpp driver/wire.cpp
   commands.cpp consensus.cpp instance.cpp)
 add_library(switchyard::plugin_raft ALIAS plugin_raft)
 target_compile_options(plugin_raft PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Peers that keep to Raft's forms and to no measure: they cost their own connection, and no loop. Nor does a disk that stands still cost the cluster."""
 
+import concurrent.futures
 import contextlib
 import itertools
 import os
@@ -126,9 +127,12 @@ class RudePeer(unittest.TestCase):
 class StillDisk(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-raft-")))
-        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
-            self.cluster = self.enterContext(Cluster(self.directory, [Ours] * 3, ours={"io_timeout": "2s"}))
+        self.enterContext(unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]))
+
+    def start(self, servers):
+        self.cluster = self.enterContext(Cluster(self.directory, [Ours] * servers, ours={"io_timeout": "2s"}))
         self.cluster.settle()
+        return self.cluster.leader()
 
     def stand_still(self, node):
         os.mkfifo(still := self.directory / node.name / "still")
@@ -137,10 +141,25 @@ class StillDisk(unittest.TestCase):
             with open(still, "r+b", buffering=0):
                 still.unlink()
 
-        self.addCleanup(go_on)
+        self.addCleanup(lambda: still.exists() and go_on())
+        return go_on
+
+    def test_no_loop_waits_for_a_directory_that_is_being_opened(self):
+        node = Ours("s1", self.directory).start()
+        self.addCleanup(node.stop)
+        go_on = self.stand_still(node)
+        with concurrent.futures.ThreadPoolExecutor(1) as beside:
+            founded = beside.submit(command, "cluster", "bootstrap", "--yes", "--socket", node.server.socket)
+            try:
+                until(lambda: node.exchange("state") == "err raft does not serve now", "it says so")
+                self.assertEqual(node.exchange("barrier"), "err raft does not serve now")
+            finally:
+                go_on()
+            founded.result()
+        until(node.leads, "it leads")
 
     def test_a_leader_gives_way(self):
-        leader = self.cluster.leader()
+        leader = self.start(3)
         self.stand_still(leader)
         with socket.create_connection(leader.server.addresses["raft_kv"]) as writer:
             writer.sendall(b"apply set a 1\n")
@@ -148,7 +167,7 @@ class StillDisk(unittest.TestCase):
             self.assertEqual(self.cluster.leader(leader).apply("set b 2"), "ok")
 
     def test_a_follower_is_not_counted_on(self):
-        leader = self.cluster.leader()
+        leader = self.start(3)
         still, sound = self.cluster.alive(leader)
         self.stand_still(still)
         leader.apply("set a 1")

@@ -4,8 +4,18 @@
 
 #include <algorithm>
 #include <future>
+#include <random>
 
 namespace switchyard::raft {
+namespace {
+
+/// Nothing has been written here but perhaps the first term, in which nobody is elected: to found a
+/// cluster was begun and did not come to its end.
+bool is_blank(const TermRuns& log, const Ballot& ballot) {
+  return log.last_index() == 0 && ballot.term <= 1 && ballot.candidate.empty();
+}
+
+} // namespace
 
 Node::Node(const Host& host, const Metrics& metrics, NodeSettings settings, Network& network)
     : host_{host},
@@ -35,37 +45,63 @@ raftwire::Header Node::header() const noexcept {
 }
 
 void Node::begin(const raftwire::Configuration& founders) {
-  begin([&] {
-    open_directory();
-    open_core(0);
-    if (founders.servers.size() > 1 && core_->configurations().latest().servers.size() == 1) {
-      host_.log(
-          SY_LOG_WARN,
-          "config.bootstrap names several founders, but the data directory has a cluster of one "
-          "already, which stays: \"switchyard cluster add\" takes empty servers in");
-    }
-    if (!is_blank() || founders.servers.empty()) return;
-    core_.reset();
-    found(founders);
-    log_.reset();
-    open_core(0);
+  const auto open = [&] {
+    auto stored = open_directory();
+    if (founders.servers.empty() || !is_blank(stored.durable.log, stored.durable.ballot))
+      return stored;
+    configure(std::move(stored), settings_.data_dir, settings_.log, 1, founders); // on each alike
+    return open_directory();
+  };
+  begin(open_locked(-1, open), [&] {
+    if (founders.servers.size() <= 1 || core_->configurations().latest().servers.size() != 1)
+      return;
+    host_.log(
+        SY_LOG_WARN,
+        "config.bootstrap names several founders, but the data directory has a cluster of one "
+        "already, which stays: \"switchyard cluster add\" takes empty servers in");
   });
   if (std::exchange(led_, false)) campaign(); // it has let go, and nobody could go on
 }
 
-template <class Open>
-void Node::begin(Open open) {
+/// Takes the directory, by the lock `handed` unless that is -1, and opens it. Without the mutex:
+/// loops would wait for the disk.
+Stored Node::open_locked(int handed, const std::function<Stored()>& open) {
+  if (lock_) return open();
+  auto taken =
+      handed < 0 ? DirectoryLock{settings_.data_dir} : DirectoryLock{settings_.data_dir, handed};
+  std::unique_lock lock{mutex_};
+  lock_.emplace(std::move(taken));
+  lock.unlock();
+  try {
+    return open();
+  } catch (const std::exception&) {
+    lock.lock();
+    lock_.reset();
+    throw;
+  }
+}
+
+Stored Node::open_directory() const {
+  return open_stored(host_, settings_.data_dir, settings_.log);
+}
+
+/// `prepare` is the first to see the core, under the mutex.
+void Node::begin(Stored stored, const std::function<void()>& prepare) {
+  std::random_device seed;
+  auto random = [engine = std::mt19937_64{std::uint64_t{seed()} << 32 | seed()}]() mutable {
+    return engine();
+  };
   {
     const std::lock_guard lock{mutex_};
-    const bool locked = lock_.has_value();
+    disk_ = std::move(stored.disk);
+    known_snapshot_ = snapshot_ = std::move(stored.snapshot);
+    ballots_.emplace(std::move(stored.ballots));
+    log_ = std::move(stored.log);
+    core_ = std::make_unique<Core>(settings_.core, std::move(stored.durable), *log_, random, now());
+    apply_to_ = core_->commit_index();
+    applied_ = core_->snapshot().index;
     machine_placed_ = false;
-    try {
-      open();
-    } catch (const std::exception&) {
-      close();
-      if (!locked) lock_.reset();
-      throw;
-    }
+    prepare();
     warn_of_address();
     ending_ = refusing_ = quiet_ = false;
     cancelled_ = false;
@@ -113,13 +149,6 @@ void Node::work() {
       if (quiet_) progress_.notify_all();
     }
   }
-}
-
-/// Nothing has been written here but perhaps the first term, in which nobody is elected: to found a
-/// cluster was begun and did not come to its end.
-bool Node::is_blank() const {
-  const auto& ballot = core_->ballot();
-  return core_->log().last_index() == 0 && ballot.term <= 1 && ballot.candidate.empty();
 }
 
 void Node::end() {
@@ -178,10 +207,6 @@ void Node::let_go() {
   unannounced_.reset();
   overtaken_ = 0;
   leadership_.reset();
-  close();
-}
-
-void Node::close() {
   core_.reset();
   log_.reset();
   ballots_.reset();
@@ -374,7 +399,7 @@ void Node::bootstrap(const raftwire::Configuration& founders) {
     const std::lock_guard lock{mutex_};
     if (!core_) throw Failure{SY_AGAIN, "the plugin is not active"};
     if (core_->halted()) throw Failure{SY_INTERNAL, disk_error_};
-    if (!is_blank()) {
+    if (!is_blank(core_->log(), core_->ballot())) {
       throw Failure{
           SY_EXISTS,
           "this server has a log, or has taken part in an election: it belongs to a cluster "
@@ -429,31 +454,12 @@ void Node::recover() {
   forget_requests();
   forget_machine_error();
   try {
-    be_alone(alone);
+    auto stored = open_directory();
+    const auto term = stored.durable.ballot.term + 1;
+    configure(std::move(stored), settings_.data_dir, settings_.log, term, alone);
     begin({});
   } catch (const std::exception&) {
     begin_again();
-    throw;
-  }
-}
-
-/// Ends the log with `alone`, in a term of its own.
-void Node::be_alone(const raftwire::Configuration& alone) {
-  const std::lock_guard lock{mutex_};
-  try {
-    open_directory();
-    open_core(0);
-    const Ballot ballot{core_->ballot().term + 1, {}};
-    const auto data = raftwire::encode_configuration(alone);
-    const auto index = core_->log().last_index() + 1;
-    core_.reset();
-    log_->append({index, ballot.term, raftwire::EntryType::Configuration, data, {}});
-    auto done = ballots_->save(ballot);
-    if (done) done = log_->take_batch().write(*disk_, settings_.log);
-    close();
-    if (!done) throw Failure{SY_INTERNAL, "cannot write: " + done.error().message()};
-  } catch (const std::exception&) {
-    close();
     throw;
   }
 }

@@ -9,9 +9,8 @@
 #include <plugins/raft/driver/hand_over.hpp>
 #include <plugins/raft/driver/machine.hpp>
 #include <plugins/raft/driver/metrics.hpp>
+#include <plugins/raft/driver/stored.hpp>
 #include <plugins/raft/driver/wire.hpp>
-#include <plugins/raft/log/ballot_file.hpp>
-#include <plugins/raft/snapshot/snapshot_file.hpp>
 
 #include <array>
 #include <atomic>
@@ -65,8 +64,8 @@ struct Outcoming {
 
 /// One server of a cluster: the core, its log, and the threads that carry out what it says.
 ///
-/// The core and the log are behind one lock, which is never held while anything waits, once they
-/// are open: whoever has an event takes it, lets the core decide, notes what is to be done, and
+/// The core and the log are behind one lock, which is never held while anything waits:
+/// whoever has an event takes it, lets the core decide, notes what is to be done, and
 /// does it once the lock is free. Two threads share two jobs, each done by one at a time: to write
 /// all that has come together during the last write, and to call the state machine. So who has
 /// written a command applies it without waking anybody, and neither job ever waits for the other.
@@ -284,16 +283,14 @@ private:
   static void timer_fired(void* self) noexcept;
 
   // node.cpp
-  template <class Open>
-  void begin(Open open);
+  [[nodiscard]] Stored open_locked(int handed, const std::function<Stored()>& open);
+  [[nodiscard]] Stored open_directory() const;
+  void begin(Stored stored, const std::function<void()>& prepare);
   void warn_of_address() const;
   void work();
-  void close();
   void forget_machine_error();
   void begin_again();
-  void be_alone(const raftwire::Configuration& alone);
   void forget_requests();
-  [[nodiscard]] bool is_blank() const;
   void remove_received(const SnapshotMeta& meta);
 
   // node_hand_over.cpp
@@ -310,10 +307,7 @@ private:
   [[nodiscard]] bool disk_stands_still() const;
   [[nodiscard]] bool write_due() const;
   void write_batch(std::unique_lock<std::mutex>& lock);
-  void open_directory();
   void check_directory();
-  void found(const raftwire::Configuration& founders);
-  void open_core(std::uint64_t commit_index);
 
   // node_apply.cpp
   [[nodiscard]] bool machine_due() const;

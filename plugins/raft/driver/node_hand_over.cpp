@@ -19,6 +19,19 @@ std::string text(const Ballot& ballot) {
          (ballot.candidate.empty() ? "" : " with a vote for " + ballot.candidate);
 }
 
+void refuse_unless_handed(const Durable& found, const HandOver& handed) {
+  if (found.ballot != handed.ballot) refuse(text(found.ballot) + ", not " + text(handed.ballot));
+  const auto& log = found.log;
+  if (log.last_index() != handed.last_index || log.last_term() != handed.last_term) {
+    refuse(
+        "its log ends with entry " + std::to_string(log.last_index()) + " of term " +
+        std::to_string(log.last_term()) + ", not with " + std::to_string(handed.last_index) +
+        " of " + std::to_string(handed.last_term));
+  }
+  if (found.snapshot.index < handed.snapshot_index)
+    refuse("its snapshot is older than entry " + std::to_string(handed.snapshot_index));
+}
+
 } // namespace
 
 /// Calls that wait come first: what they ask for is then certain to be done, and known to be. Both
@@ -131,26 +144,15 @@ void Node::go_on() {
 }
 
 void Node::take_over(const HandOver& handed, int lock) {
-  begin([&] {
-    if (handed.id != settings_.core.id) {
-      refuse("it is of server " + handed.id + ", and this one is " + settings_.core.id);
-    }
-    if (!lock_) lock_.emplace(settings_.data_dir, lock);
-    open_directory();
-    open_core(handed.commit_index);
-    const auto& log = core_->log();
-    if (core_->ballot() != handed.ballot) {
-      refuse(text(core_->ballot()) + ", not " + text(handed.ballot));
-    }
-    if (log.last_index() != handed.last_index || log.last_term() != handed.last_term) {
-      refuse(
-          "its log ends with entry " + std::to_string(log.last_index()) + " of term " +
-          std::to_string(log.last_term()) + ", not with " + std::to_string(handed.last_index) +
-          " of " + std::to_string(handed.last_term));
-    }
-    if (core_->snapshot().index < handed.snapshot_index) {
-      refuse("its snapshot is older than entry " + std::to_string(handed.snapshot_index));
-    }
+  if (handed.id != settings_.core.id)
+    refuse("it is of server " + handed.id + ", and this one is " + settings_.core.id);
+  const auto open = [&] {
+    auto stored = open_directory();
+    refuse_unless_handed(stored.durable, handed);
+    stored.durable.commit_index = std::min(handed.commit_index, handed.last_index);
+    return stored;
+  };
+  begin(open_locked(lock, open), [&] {
     (machine_ ? machine_error_ : inherited_error_) = handed.machine_error;
     const auto uptime = static_cast<std::uint64_t>(now().time_since_epoch().count());
     machine_failed_at_ = now() - std::chrono::nanoseconds{std::min(handed.silence, uptime)};

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <switchyard/host.hpp>
+
+#include <plugins/raft/log/ballot_file.hpp>
+#include <plugins/raft/log/log.hpp>
+#include <plugins/raft/snapshot/snapshot_file.hpp>
+
+#include <memory>
+#include <string>
+
+namespace switchyard::raft {
+
+/// A data directory that is open: what a node begins with.
+struct Stored {
+  std::unique_ptr<Disk> disk;
+  std::shared_ptr<const SnapshotFile> snapshot; ///< the latest; null: none
+  BallotFile ballots;
+  std::unique_ptr<Log> log;
+  Durable durable; ///< what the three say
+};
+
+/// Opens `directory`, whose lock the caller has, and mends what a crash has left there. Waits for
+/// the disk several times. Throws Failure.
+[[nodiscard]] Stored
+open_stored(const Host& host, const std::string& directory, const LogSettings& settings);
+
+/// Ends the log of `directory` with `configuration`, in `term` and without a vote in that. Throws
+/// Failure.
+void configure(
+    Stored stored,
+    const std::string& directory,
+    const LogSettings& settings,
+    std::uint64_t term,
+    const raftwire::Configuration& configuration);
+
+} // namespace switchyard::raft
