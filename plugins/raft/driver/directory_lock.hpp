@@ -2,6 +2,8 @@
 
 #include <switchyard/failure.hpp>
 
+#include <plugins/raft/log/posix_disk.hpp>
+
 #include <sys/file.h>
 #include <sys/stat.h>
 
@@ -37,7 +39,9 @@ public:
 
   /// The lock that `descriptor` is, of another instance that has the directory, and goes on to have
   /// it: whoever lets go of it last gives it back. Throws Failure when it is that of another one.
-  DirectoryLock(const std::string& path, int descriptor) {
+  /// Claims the directory before anything can wait for the disk: later it might be given up, and
+  /// would fence off who has gone on.
+  DirectoryLock(const std::string& path, int descriptor) : token_{next_token(descriptor)} {
     if (is_not_of(path, identity_of(descriptor))) {
       throw Failure{
           SY_INVALID,
@@ -51,11 +55,21 @@ public:
     throw Failure{SY_BUSY, "the lock of " + path + " was lost to another server"};
   }
 
-  DirectoryLock(DirectoryLock&& other) noexcept : fd_{std::exchange(other.fd_, -1)} {}
+  DirectoryLock(DirectoryLock&& other) noexcept
+      : fd_{std::exchange(other.fd_, -1)}, token_{other.token_} {}
 
   DirectoryLock& operator=(DirectoryLock&&) = delete;
 
   [[nodiscard]] int descriptor() const noexcept { return fd_; }
+
+  /// Fences off whoever has claimed the directory before: a generation that the host has given up
+  /// shares the lock, and may go on whenever the disk lets it.
+  void claim() noexcept { token_ = next_token(fd_); }
+
+  /// Of the last claim, for as long as this lives.
+  [[nodiscard]] Fence fence() const {
+    return [fd = fd_, token = token_] { return ::lseek(fd, 0, SEEK_CUR) != token; };
+  }
 
   /// Device and inode of a lock.
   using Identity = std::pair<dev_t, ino_t>;
@@ -80,6 +94,9 @@ public:
   }
 
 private:
+  /// It is the offset of the open file, which they share as well.
+  static off_t next_token(int descriptor) noexcept { return ::lseek(descriptor, 1, SEEK_CUR); }
+
   static Identity identity_of(int descriptor) noexcept {
     struct stat held {};
 
@@ -92,6 +109,7 @@ private:
   }
 
   int fd_ = -1;
+  off_t token_ = 0;
 };
 
 } // namespace switchyard::raft

@@ -66,7 +66,10 @@ void Node::begin(const raftwire::Configuration& founders) {
 /// Takes the directory, by the lock `handed` unless that is -1, and opens it. Without the mutex:
 /// loops would wait for the disk.
 Stored Node::open_locked(int handed, const std::function<Stored()>& open) {
-  if (lock_) return open();
+  if (lock_) {
+    lock_->claim();
+    return open();
+  }
   auto taken =
       handed < 0 ? DirectoryLock{settings_.data_dir} : DirectoryLock{settings_.data_dir, handed};
   std::unique_lock lock{mutex_};
@@ -82,7 +85,7 @@ Stored Node::open_locked(int handed, const std::function<Stored()>& open) {
 }
 
 Stored Node::open_directory() const {
-  return open_stored(host_, settings_.data_dir, settings_.log);
+  return open_stored(host_, settings_.data_dir, *lock_, settings_.log);
 }
 
 /// `prepare` is the first to see the core, under the mutex.

@@ -43,8 +43,12 @@ void write_out(Log& log, Disk& disk, const std::string& directory, const LogSett
 
 } // namespace
 
-Stored open_stored(const Host& host, const std::string& directory, const LogSettings& settings) {
-  auto opened = open_directory(directory);
+Stored open_stored(
+    const Host& host,
+    const std::string& directory,
+    const DirectoryLock& lock,
+    const LogSettings& settings) {
+  auto opened = open_directory(directory, lock.fence());
   if (!opened) refuse("cannot open the data directory", directory, opened.error());
   auto& disk = **opened;
   std::string where;

@@ -2,6 +2,7 @@
 
 #include <switchyard/host.hpp>
 
+#include <plugins/raft/driver/directory_lock.hpp>
 #include <plugins/raft/log/ballot_file.hpp>
 #include <plugins/raft/log/log.hpp>
 #include <plugins/raft/snapshot/snapshot_file.hpp>
@@ -20,10 +21,13 @@ struct Stored {
   Durable durable; ///< what the three say
 };
 
-/// Opens `directory`, whose lock the caller has, and mends what a crash has left there. Waits for
-/// the disk several times. Throws Failure.
-[[nodiscard]] Stored
-open_stored(const Host& host, const std::string& directory, const LogSettings& settings);
+/// Opens `directory`, and mends what a crash has left there. `lock` is its own, and
+/// outlives the result. Waits for the disk several times. Throws Failure.
+[[nodiscard]] Stored open_stored(
+    const Host& host,
+    const std::string& directory,
+    const DirectoryLock& lock,
+    const LogSettings& settings);
 
 /// Ends the log of `directory` with `configuration`, in `term` and without a vote in that. Throws
 /// Failure.

@@ -19,6 +19,7 @@ public:
     case LogError::BallotOutdated: return "the record of term and vote is older than the log";
     case LogError::Failed: return "an earlier write to the log has failed";
     case LogError::NoSuchEntry: return "no such entry in the log";
+    case LogError::Fenced: return "another version of the plugin has opened the directory since";
     }
     return "unknown error of the log";
   }

@@ -14,6 +14,7 @@ enum class LogError {
   BallotOutdated, ///< the log has entries of a term that the node has never been in
   Failed,         ///< an earlier write or sync has failed; nothing is written any more
   NoSuchEntry,    ///< asked for an index that is not in the log
+  Fenced,         ///< somebody else has opened the directory since, and writes there
 };
 
 [[nodiscard]] boost::system::error_code make_error_code(LogError) noexcept;

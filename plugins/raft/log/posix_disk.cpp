@@ -1,3 +1,4 @@
+#include <plugins/raft/log/error.hpp>
 #include <plugins/raft/log/posix_disk.hpp>
 
 #include <sys/stat.h>
@@ -33,7 +34,8 @@ private:
 
 class PosixFile final : public File {
 public:
-  PosixFile(int fd, std::string path) noexcept : fd_{fd}, path_{std::move(path)} {}
+  PosixFile(int fd, std::string path, Fence fenced) noexcept
+      : fd_{fd}, path_{std::move(path)}, fenced_{std::move(fenced)} {}
 
   result<std::uint64_t> size() override {
     struct stat status {};
@@ -59,6 +61,7 @@ public:
 
   result<void> write(std::uint64_t offset, std::span<const std::byte> bytes) override {
     while (!bytes.empty()) {
+      if (fenced_()) return LogError::Fenced;
       const auto n = ::pwrite(fd_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
       if (n >= 0) {
         bytes = bytes.subspan(static_cast<std::size_t>(n));
@@ -71,6 +74,7 @@ public:
   }
 
   result<void> resize(std::uint64_t bytes) override {
+    if (fenced_()) return LogError::Fenced;
     const auto now = size();
     if (!now) return now.error();
     if (bytes < *now) {
@@ -106,11 +110,13 @@ public:
 private:
   Descriptor fd_;
   const std::string path_;
+  const Fence fenced_;
 };
 
 class Directory final : public Disk {
 public:
-  Directory(int fd, std::string path) noexcept : fd_{fd}, path_{std::move(path)} {}
+  Directory(int fd, std::string path, Fence fenced) noexcept
+      : fd_{fd}, path_{std::move(path)}, fenced_{std::move(fenced)} {}
 
   result<std::vector<std::string>> list() override {
     const int copy = ::openat(fd_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -130,12 +136,14 @@ public:
   }
 
   result<std::unique_ptr<File>> open(const std::string& name) override {
+    if (fenced_()) return LogError::Fenced;
     const int fd = ::openat(fd_.get(), name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) return last_error();
-    return std::make_unique<PosixFile>(fd, path_ + '/' + name);
+    return std::make_unique<PosixFile>(fd, path_ + '/' + name, fenced_);
   }
 
   result<void> remove(const std::string& name) override {
+    if (fenced_()) return LogError::Fenced;
     if (::unlinkat(fd_.get(), name.c_str(), 0) != 0) return last_error();
     return {};
   }
@@ -148,14 +156,15 @@ public:
 private:
   Descriptor fd_;
   const std::string path_;
+  const Fence fenced_;
 };
 
 } // namespace
 
-result<std::unique_ptr<Disk>> open_directory(const std::string& path) {
+result<std::unique_ptr<Disk>> open_directory(const std::string& path, Fence fenced) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return last_error();
-  return std::make_unique<Directory>(fd, path);
+  return std::make_unique<Directory>(fd, path, std::move(fenced));
 }
 
 } // namespace switchyard::raft

@@ -2,9 +2,16 @@
 
 #include <plugins/raft/log/disk.hpp>
 
+#include <functional>
+
 namespace switchyard::raft {
 
-/// Opens the directory `path`, which exists. Fails with the system's error.
-[[nodiscard]] boost::system::result<std::unique_ptr<Disk>> open_directory(const std::string& path);
+/// Whether the directory is somebody else's by now. Any thread.
+using Fence = std::function<bool()>;
+
+/// Opens the directory `path`, which exists. Fails with the system's error. Once `fenced` says so,
+/// what would change anything there fails with LogError::Fenced.
+[[nodiscard]] boost::system::result<std::unique_ptr<Disk>> open_directory(
+    const std::string& path, Fence fenced = [] { return false; });
 
 } // namespace switchyard::raft

@@ -1,5 +1,7 @@
 #include "node_fixture.hpp"
 
+#include <plugins/raft/log/error.hpp>
+
 namespace switchyard::raft {
 namespace {
 
@@ -330,6 +332,44 @@ TEST_F(RaftSuccession, OpensTheDirectoryAnewWhenNothingComesBack) {
   EXPECT_EQ(apply("b"), "2");
   EXPECT_THAT(one.written(), testing::ElementsAre("a", "b"));
   EXPECT_GT(hand_over().ballot.term, handed.ballot.term);
+}
+
+TEST_F(RaftSuccession, WritesNothingOnceTheOneBeforeHasGoneOnWithoutIt) {
+  next->take_over(hand_over(), node->lock()); // and is given up, but not stopped
+  ASSERT_TRUE(leads(*next));
+  node->begin(founders(1));
+  ASSERT_TRUE(leads(*node));
+  EXPECT_EQ(apply("b"), "2");
+
+  std::swap(node, next);
+  EXPECT_NE(add_nonvoter("s3").status, SY_OK);
+  EXPECT_THAT(
+      [&] { node->health(); },
+      testing::ThrowsMessage<Failure>(testing::HasSubstr("has opened the directory since")));
+  std::swap(node, next);
+  next->end();
+  restart();
+  node->begin({});
+  EXPECT_THAT(members(), testing::ElementsAre("s1", "s2"));
+}
+
+TEST_F(RaftSuccession, ChangesNoFileByAClaimThatIsOver) {
+  static_cast<void>(hand_over());
+  const DirectoryLock given_up{directory, node->lock()};
+  const auto disk = open_directory(directory, given_up.fence()).value();
+  const auto file = disk->open("own").value();
+  const std::array<std::byte, 2> bytes{};
+  ASSERT_TRUE(file->write(0, bytes));
+
+  node->begin({});
+  EXPECT_EQ(file->write(2, bytes).error(), LogError::Fenced);
+  EXPECT_EQ(file->resize(0).error(), LogError::Fenced);
+  EXPECT_EQ(disk->remove("own").error(), LogError::Fenced);
+  EXPECT_EQ(disk->open("other").error(), LogError::Fenced);
+  EXPECT_EQ(std::filesystem::file_size(directory + "/own"), 2U);
+
+  EXPECT_THROW(static_cast<void>(open_stored(Host{host.get()}, directory, given_up, {})), Failure);
+  ASSERT_TRUE(adds_nonvoter("s3")) << "who comes so late fences nobody off";
 }
 
 TEST_F(RaftSuccession, AnswersWhoeverWaits) {
