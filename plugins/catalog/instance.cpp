@@ -7,19 +7,24 @@
 #include <sys/stat.h>
 
 #include <filesystem>
+#include <future>
 #include <utility>
 
 namespace switchyard::catalog {
 namespace {
 
-/// Opening the state writes to the disk. On a full one it is better left open, where it can still
-/// be read. Throws Failure.
-void prove_room(const std::string& directory) {
+// Closing the state syncs four times or more and opening it nine, each within the host's 10 s.
+constexpr std::chrono::seconds kSyncLimit{1};
+
+/// Throws Failure.
+void write_some(const std::string& directory) {
   constexpr std::size_t kBytes = 256 * 1024;
   std::error_code hidden;
   if (!std::filesystem::exists(directory, hidden) && !hidden) return; // it is made anew
   try {
-    StateFile{directory}.append(std::vector<std::byte>(kBytes));
+    StateFile file{directory};
+    file.append(std::vector<std::byte>(kBytes));
+    file.sync();
   } catch (const Failure& failure) {
     throw Failure{
         SY_CLOSED, "make room in " + directory + ", or mend it, and swap again: " + failure.what()};
@@ -89,6 +94,24 @@ void Instance::drain(std::chrono::nanoseconds, DrainDone done) {
   archives_.leave(done);
 }
 
+/// On a disk that is full or slow the state is better left open, where it can still be read. Throws
+/// Failure.
+void Instance::try_disk() {
+  const auto& directory = server_.config().data_dir;
+  const auto trial = std::make_shared<std::packaged_task<void()>>([&] { write_some(directory); });
+  auto ended = trial->get_future();
+  disk_trial_.start(server_.host(), "catalog-disk", 1);
+  disk_trial_.post([trial] { (*trial)(); });
+  if (ended.wait_for(kSyncLimit) == std::future_status::timeout) {
+    throw Failure{
+        SY_TIMED_OUT,
+        "the disk of " + directory +
+            " is slow or busy, and no version might open it in time: try again later"};
+  }
+  disk_trial_.drop();
+  ended.get();
+}
+
 void Instance::quiesce(const StateSink& sink) {
   const auto& directory = server_.config().data_dir;
   if (const auto found = damage(); !found.empty() && identity_of(directory).second != 0) {
@@ -97,7 +120,7 @@ void Instance::quiesce(const StateSink& sink) {
         "the state is damaged, and might not be opened again: move " + directory +
             " away and ask again, then raft makes it anew: " + found};
   }
-  prove_room(directory);
+  try_disk();
   archives_.close();
   streams_.end();
   server_.let_go();
@@ -165,6 +188,7 @@ void Instance::stop() {
   archives_.stop();
   streams_.end();
   server_.close();
+  disk_trial_.drop();
 }
 
 } // namespace switchyard::catalog

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <switchyard/plugin.hpp>
+#include <switchyard/workers.hpp>
 
 #include <plugins/catalog/archive/connections.hpp>
 #include <plugins/catalog/endpoints/endpoints.hpp>
@@ -65,6 +66,7 @@ public:
 private:
   [[nodiscard]] std::string damage() const; ///< that a read has met; empty: none
   [[nodiscard]] std::vector<std::byte> handed_over();
+  void try_disk();
 
   Server server_;
   Endpoints endpoints_;
@@ -74,6 +76,7 @@ private:
   const GrpcService name_service_;
   const GrpcService server_discovery_;
   const GrpcService subscription_;
+  Workers disk_trial_; ///< its thread ends with a trial that ends in time
 };
 
 } // namespace switchyard::catalog

@@ -175,6 +175,19 @@ class Catalog(Clustered):
                 self.addCleanup(os.close, fifo)
             taken.result()
 
+    def test_a_swap_is_refused_on_a_disk_that_is_too_slow_for_it(self):
+        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
+            (member,) = self.cluster(1)
+        until(member.serves, "a leader")
+        os.mkfifo(still := pathlib.Path(member.plugins["catalog"]["config"]["data_dir"], "still"))
+        swap = ("plugin", "swap", "catalog", "--socket", member.server.socket)
+        try:
+            self.assertIn("is slow or busy, and no version might open it in time", command(*swap, expected=1))
+            self.ask(member, "Catalog.Register", {"Node": "n1", "Address": "127.0.0.1"})
+        finally:
+            self.addCleanup(os.close, os.open(still, os.O_RDWR))  # which lets everybody pass
+        command(*swap)
+
     def test_a_coordinate_that_waits_for_its_batch_outlasts_a_swap(self):
         (member,) = self.cluster(1)
         until(member.serves, "a leader")

@@ -158,6 +158,15 @@ class StillDisk(unittest.TestCase):
             founded.result()
         until(node.leads, "it leads")
 
+    def test_a_swap_is_refused_while_it_can_be(self):
+        node = self.start(1)
+        go_on = self.stand_still(node)
+        swap = ("plugin", "swap", "raft", "--socket", node.server.socket)
+        self.assertIn("is slow or busy, and no version might open it in time", command(*swap, expected=1))
+        go_on()
+        self.assertEqual(node.apply("set a 1"), "ok")
+        command(*swap)
+
     def test_a_leader_gives_way(self):
         leader = self.start(3)
         self.stand_still(leader)

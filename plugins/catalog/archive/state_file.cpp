@@ -41,6 +41,10 @@ void StateFile::append(std::span<const std::byte> bytes) {
   }
 }
 
+void StateFile::sync() const {
+  if (::fdatasync(descriptor_) != 0) fail("the state cannot be written to a file: ");
+}
+
 std::uint64_t StateFile::room() const {
   struct statvfs disk = {};
   const auto known = ::fstatvfs(descriptor_, &disk) == 0 && disk.f_blocks != 0;

@@ -19,6 +19,9 @@ public:
 
   void append(std::span<const std::byte> bytes);
 
+  /// Returns when the disk has what was appended.
+  void sync() const;
+
   [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
 
   [[nodiscard]] std::uint64_t size() const noexcept { return size_; }

@@ -28,6 +28,8 @@ struct NodeSettings {
   std::chrono::nanoseconds write_limit = std::chrono::seconds{10}; ///< then the disk stands still
   /// How long quiet() waits for the disk and for the state machine; the host waits for 10 s.
   std::chrono::nanoseconds quiet_limit = std::chrono::seconds{4};
+  /// Of one sync before a hand-over: opening the directory takes some six, within those 10 s too.
+  std::chrono::nanoseconds sync_limit = std::chrono::seconds{1};
 };
 
 /// Who has sent a request: a connection.
@@ -294,6 +296,7 @@ private:
   void remove_received(const SnapshotMeta& meta);
 
   // node_hand_over.cpp
+  void try_disk();
   void drop_receipts(Core& core, Time time, Effects& effects);
 
   [[nodiscard]] bool closed() const noexcept { return !core_ || ending_ || quiet_; }

@@ -2,6 +2,8 @@
 #include <plugins/raft/driver/node.hpp>
 
 #include <algorithm>
+#include <array>
+#include <future>
 
 namespace switchyard::raft {
 namespace {
@@ -34,10 +36,29 @@ void refuse_unless_handed(const Durable& found, const HandOver& handed) {
 
 } // namespace
 
+/// Throws Failure when it is slow. One that fails is not: that a swap may mend.
+void Node::try_disk() {
+  const auto tried = std::make_shared<std::promise<void>>();
+  const auto ended = tried->get_future();
+  const bool posted = files_.post([this, tried] {
+    const std::array<std::byte, 1> any{};
+    if (const auto file = disk_->open("lock"); file && (*file)->write(0, any))
+      static_cast<void>((*file)->sync());
+    tried->set_value();
+  });
+  if (posted && ended.wait_for(settings_.sync_limit) == std::future_status::timeout) {
+    throw Failure{
+        SY_TIMED_OUT,
+        "the disk of " + settings_.data_dir +
+            " is slow or busy, and no version might open it in time: try again later"};
+  }
+}
+
 /// Calls that wait come first: what they ask for is then certain to be done, and known to be. Both
 /// together take no more than a third of an election, after which the others would elect somebody.
 void Node::step_aside() {
   check_directory(); // or nobody could go on, this version neither
+  try_disk();
   const auto begun = std::chrono::steady_clock::now();
   const auto limit = std::min<Duration>(settings_.core.election_timeout / 3, kAsideLimit);
   {
