@@ -159,7 +159,14 @@ void Server::open() {
   }
   router_.begin_to_hold();
   observers_.lead(false); // after a hand-over that has failed, they can read again
-  registered_ = std::make_unique<RaftMachine<Machine>>(host_, *machine, SY_RAFT_PERSISTENT);
+  try {
+    registered_ = std::make_unique<RaftMachine<Machine>>(host_, *machine, SY_RAFT_PERSISTENT);
+  } catch (const std::exception&) { // one that was given up meanwhile is never stopped
+    leadership_.set_open(false);
+    const std::lock_guard lock{mutex_};
+    machine_.reset();
+    throw;
+  }
   held_calls_.end();
 }
 
