@@ -193,6 +193,9 @@ void Server::let_go() {
   if (!machine) return;
   leadership_.set_open(false);
   router_.resume(); // who waits for it to catch up waits for the next version now
+  // What is flushed is not applied again by the next start, which would have brought them.
+  if (closing_ && !lock_delays_.keep_in(config_.data_dir, LockDelays::Clock::now()))
+    host_.log(SY_LOG_WARN, "lock delays are lost: cannot write to " + config_.data_dir);
   closed_ = machine->close();
   machine.reset();
   static_cast<void>(closed_.wait_for(kReadersLimit)); // else it cannot be opened, which says so
@@ -229,11 +232,7 @@ void Server::close() {
   // A command that another version has taken over is answered once that has applied it.
   const bool answered = outstanding_.wait(until - Workers::Clock::now());
   router_.cancel_all(); // what raft has not taken is held
-  const bool open = machine() != nullptr;
   let_go();
-  // What has been applied is not applied again by the next start, which would have brought them.
-  if (open && !lock_delays_.keep_in(config_.data_dir, LockDelays::Clock::now()))
-    host_.log(SY_LOG_WARN, "lock delays are lost: cannot write to " + config_.data_dir);
   if (answered) return;
   throw Failure{SY_TIMED_OUT, "raft has not answered commands that it was given before"};
 }

@@ -188,6 +188,23 @@ class Catalog(Clustered):
             self.addCleanup(os.close, os.open(still, os.O_RDWR))  # which lets everybody pass
         command(*swap)
 
+    def test_lock_delays_are_kept_before_the_last_flush(self):
+        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
+            (member,) = self.cluster(1)
+        until(member.serves, "a leader")
+        self.ask(member, "Catalog.Register", {"Node": "n1", "Address": "127.0.0.1"})
+        session = self.ask(member, "Session.Apply", {"Op": "create", "Session": {"Node": "n1", "LockDelay": 60 * 10**9}})
+        self.ask(member, "KVS.Apply", {"Op": "lock", "DirEnt": {"Key": "any", "Session": session}})
+        self.ask(member, "Session.Apply", {"Op": "destroy", "Session": {"ID": session}})
+        directory = pathlib.Path(member.plugins["catalog"]["config"]["data_dir"])
+        os.mkfifo(still := next(directory.glob("state-*")) / "still")
+        member.server.signal(signal.SIGTERM)
+        try:
+            until((directory / "lock-delays").exists, "they are kept")
+        finally:
+            self.addCleanup(os.close, os.open(still, os.O_RDWR))
+        self.assertEqual(member.server.wait(), 0)
+
     def test_a_coordinate_that_waits_for_its_batch_outlasts_a_swap(self):
         (member,) = self.cluster(1)
         until(member.serves, "a leader")
