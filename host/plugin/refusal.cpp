@@ -276,11 +276,10 @@ constexpr std::array kSentences{
         StateUnreadable,
         "hands over in no format that version {} reads (it writes {}): swap to a version between "
         "them first"},
-    Sentence{PauseTooLong, "nobody served for {} while it was handed over, and swap.pause is {}"},
     Sentence{
-        NotGoneOn,
-        "generation {} cannot go on, either: {}: mend that and swap again, or restart the server; "
-        "before that: {}"},
+        PauseTooLong, "the hand-over had taken {} when it was taken back, and swap.pause is {}"},
+    Sentence{
+        NotGoneOn, "generation {} cannot go on, either: {}: {}restart the server; before that: {}"},
     Sentence{LoopStuck, "cannot begin to serve: {}"},
     Sentence{SwapStuckLoop, "is not swapped, for {}; unless that goes on, restart the server"},
     Sentence{NotWell, "generation {} was not well {} after {}: {}"},

@@ -77,7 +77,8 @@ Refusal withdraw(
   if (back) return why;
   auto& lost = plugin.serving();
   const auto number = std::to_string(lost.generation());
-  auto refusal = refuse(NotGoneOn, plugin.name(), {number, back.error().text, why.text});
+  const auto* const or_swap = lost.code_stays() ? "" : "mend that and swap again, or ";
+  auto refusal = refuse(NotGoneOn, plugin.name(), {number, back.error().text, or_swap, why.text});
   lost.mark_lost(refusal.text);
   const auto stuck = reroute(around);
   if (lost.code_stays()) return refusal;

@@ -168,7 +168,7 @@ class Exclusive(unittest.TestCase):
             counting = Counting(server.address)
             try:
                 said = self.swap(server, "slow_in_take_over", expected=1)
-                self.assertRegex(said, r"nobody served for .* while it was handed over, and swap.pause is 1 s")
+                self.assertRegex(said, r"the hand-over had taken .* when it was taken back, and swap.pause is 1 s")
                 self.assertEqual(self.generation(server), 1)
                 reached = len(counting.numbers)
                 self.assertTrue(settles(lambda: len(counting.numbers) > reached + 10))
@@ -347,7 +347,7 @@ class Exclusive(unittest.TestCase):
         with self.server() as server:
             self.swap(server, "hang_in_quiesce")
             said = self.swap(server, "good", expected=1)
-            self.assertRegex(said, r"quiesce\(\) did not return within 4 s.*restart the server")
+            self.assertRegex(said, r"quiesce\(\) did not return within 4 s.* in memory: restart the server")
             offset = server.wait_for_line(r"a call hangs in plugin exclusive generation 2 at offset (0x\w+)")[1]
             self.assertRegex(subprocess.check_output(["addr2line", "-fe", self.directory / "exclusive_hang_in_quiesce.so", offset]), b"^quiesce")
             self.assertIn("may still be at work: restart the server", self.swap(server, "good", expected=1))
