@@ -56,6 +56,9 @@ std::string end_of(std::string_view prefix) {
 struct Bounds {
   explicit Bounds(std::string_view prefix) : end{end_of(prefix)}, upper{end} {
     if (!end.empty()) options.iterate_upper_bound = &upper;
+    // No ranges are deleted here. While it looks for some, RocksDB 7.8 takes a file whose begin it
+    // cannot read for the end of the level, and says that all is well (its pull request 11782).
+    options.ignore_range_deletions = true;
   }
 
   Bounds(const Bounds&) = delete;

@@ -39,9 +39,10 @@ public:
 
   Store* operator->() { return store_.get(); }
 
-  /// As after a restart.
-  void reopen() {
+  /// As after a restart, before which `meanwhile` has had the directory.
+  void reopen(const std::function<void(const std::string&)>& meanwhile = {}) {
     store_.reset();
+    if (meanwhile) meanwhile(directory_);
     open();
   }
 

@@ -8,7 +8,9 @@
 #include <gtest/gtest.h>
 #include <tests/full_disk.hpp>
 
+#include <algorithm>
 #include <atomic>
+#include <fstream>
 #include <future>
 #include <map>
 #include <random>
@@ -225,6 +227,37 @@ TEST(Store, TellsWhatIsDurableAndHasItAgain) {
   EXPECT_EQ(store->durable(), 6U);
   EXPECT_EQ(store->applied(), 6U);
   EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"kb"});
+}
+
+/// Writes keys below "k" into several files of one level, and returns the middle one.
+std::string middle_of_many_files(const std::string& directory) {
+  rocksdb::Options options;
+  options.target_file_size_base = 50'000;
+  options.compression = rocksdb::kNoCompression;
+  rocksdb::DB* opened = nullptr;
+  EXPECT_TRUE(rocksdb::DB::Open(options, directory, &opened).ok());
+  const std::unique_ptr<rocksdb::DB> rocks{opened};
+  for (int round = 0; round < 2; ++round) { // one file alone would only be moved
+    for (int number = 1000; number < 1400; ++number)
+      EXPECT_TRUE(rocks->Put({}, "k" + std::to_string(number), std::string(1000, 'x')).ok());
+    EXPECT_TRUE(rocks->Flush({}).ok());
+  }
+  EXPECT_TRUE(rocks->CompactRange({}, nullptr, nullptr).ok());
+  std::vector<rocksdb::LiveFileMetaData> files;
+  rocks->GetLiveFilesMetaData(&files);
+  EXPECT_GT(files.size(), 2U);
+  std::ranges::sort(files, {}, &rocksdb::LiveFileMetaData::smallestkey);
+  return directory + files.at(files.size() / 2).name;
+}
+
+TEST(Store, TakesNoFileThatCannotBeBegunForTheEndOfAScan) {
+  TemporaryStore store;
+  store.reopen([](const std::string& directory) {
+    std::fstream{middle_of_many_files(directory)}.seekp(100) << "damage";
+  });
+  EXPECT_THROW(keys_below(*store->snapshot(), "k"), Failure);
+  EXPECT_THROW(keys_below(store->trial(), "k"), Failure);
+  EXPECT_NE(store->damage(), "");
 }
 
 TEST(Store, IsFlushedByWhoClosesItAndNotByItsLastReader) {
