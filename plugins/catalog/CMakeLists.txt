@@ -30,7 +30,7 @@ add_library(plugin_catalog STATIC
   grpc/dataplane.cpp grpc/dns.cpp grpc/health_view.cpp grpc/names.cpp
   grpc/server_discovery.cpp grpc/streams.cpp grpc/subscription.cpp
   interface/observers.cpp
-  machine/current.cpp machine/lock_delays.cpp machine/machine.cpp
+  machine/closing_states.cpp machine/current.cpp machine/lock_delays.cpp machine/machine.cpp
   query/queries.cpp query/watches.cpp)
 add_library(switchyard::plugin_catalog ALIAS plugin_catalog)
 target_compile_options(plugin_catalog PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fno-gnu-unique>)

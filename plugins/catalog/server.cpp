@@ -142,10 +142,11 @@ Server::Server(const Host& host, Config config)
 void Server::open() {
   workers_.start(host_, "catalog-query", config_.query_threads);
   name_worker_.start(host_, "catalog-dns", 1);
-  if (closed_.valid()) static_cast<void>(closed_.wait_for(kLastReadersLimit));
+  closing_states_.close(kLastReadersLimit);
   auto machine = std::make_shared<Machine>(
       host_,
       config_.data_dir,
+      closing_states_,
       watches_,
       lock_delays_,
       raft_,
@@ -196,9 +197,9 @@ void Server::let_go() {
   // What is flushed is not applied again by the next start, which would have brought them.
   if (closing_ && !lock_delays_.keep_in(config_.data_dir, LockDelays::Clock::now()))
     host_.log(SY_LOG_WARN, "lock delays are lost: cannot write to " + config_.data_dir);
-  closed_ = machine->close();
+  closing_states_.add(machine->close());
   machine.reset();
-  static_cast<void>(closed_.wait_for(kReadersLimit)); // else it cannot be opened, which says so
+  closing_states_.close(kReadersLimit); // else it cannot be opened, which says so
   look_for_successor(Workers::Clock::now() + config_.rpc_hold_timeout);
 }
 

@@ -152,6 +152,7 @@ private:
   LockDelays lock_delays_;
   Workers workers_;
   Workers name_worker_;
+  ClosingStates closing_states_{workers_};
   Outstanding outstanding_;
   SessionTimers session_timers_;
   CoordinateUpdates coordinate_updates_;
@@ -165,9 +166,8 @@ private:
   mutable std::mutex mutex_;
   std::shared_ptr<Machine> machine_;
   std::unique_ptr<RaftMachine<Machine>> registered_;
-  std::future<void> closed_; ///< of the state that let_go() has left to its readers
-  bool leads_ = false;       ///< told by raft, one thing after the other
-  std::uint64_t term_ = 0;   ///< in which it began to
+  bool leads_ = false;     ///< told by raft, one thing after the other
+  std::uint64_t term_ = 0; ///< in which it began to
   std::atomic<bool> closing_ = false;
   std::atomic<bool> looks_after_sessions_ = false;
   std::atomic<std::uint64_t> current_in_ = 0; ///< the term whose leader has applied all before it

@@ -134,12 +134,38 @@ class Catalog(Clustered):
                 ended = member.server.wait_for_line(r"plugin.lingerer: (unloaded generation=1|retained.*)")
                 self.assertIn("a callback from a provider", ended[1])
 
-    def test_a_swap_gives_a_long_read_up(self):
+    def with_an_endless_read(self):
         (member,) = self.cluster(1)
         member.kill()
         member.plugins["reader"] = {"library": "catalog_reader.so"}
         member.start()
         member.server.wait_for_line("plugin.reader: reads")
+        return member
+
+    def restored_under_a_reader(self):
+        """A server, and the directory of the state that has been replaced."""
+        member = self.with_an_endless_read()
+        until(member.serves, "a leader")
+        self.ask(member, "Catalog.Register", {"Node": "n1", "Address": "127.0.0.1"})
+        (state,) = pathlib.Path(member.plugins["catalog"]["config"]["data_dir"]).glob("state-*")
+        self.assertEqual(backups.ask(member.at, backups.ask(member.at)[1], Op=backups.RESTORE)[0]["Error"], b"")
+        member.server.wait_for_line("a snapshot has replaced the state")
+        return member, state
+
+    def test_a_replaced_state_is_closed_for_a_swap(self):
+        member, state = self.restored_under_a_reader()
+        state.parent.rename(state.parent.with_name("aside"))  # so the next version makes one of that name
+        command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        until(lambda: any(node["Node"] == b"n1" for node in self.ask(member, "Catalog.ListNodes", {}).get("Nodes") or []), "it has all again")
+
+    def test_a_replaced_state_stays_while_it_is_read(self):
+        member, state = self.restored_under_a_reader()
+        self.assertTrue(state.exists())
+        command("plugin", "swap", "reader", "--socket", member.server.socket)
+        until(lambda: not state.exists(), "it goes with its last reader")
+
+    def test_a_swap_gives_a_long_read_up(self):
+        member = self.with_an_endless_read()
         command("plugin", "swap", "catalog", "--socket", member.server.socket)
         member.server.wait_for_line("plugin.reader: given up")
 

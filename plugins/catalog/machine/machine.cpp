@@ -43,12 +43,14 @@ void add_tables(Store& store) {
 Machine::Machine(
     const Host& host,
     std::string directory,
+    ClosingStates& closing,
     Watches& watches,
     LockDelays& lock_delays,
     const RaftConsensus& raft,
     Told leadership)
     : host_{host},
       directory_{std::move(directory)},
+      closing_{closing},
       watches_{watches},
       lock_delays_{lock_delays},
       raft_{raft},
@@ -168,18 +170,23 @@ void Machine::throw_if_leaving() const {
 }
 
 void Machine::restored(bool keep) {
-  std::error_code error;
   auto old = std::exchange(beside_, nullptr);
   auto old_name = beside_name_;
-  if (keep) {
-    write_current(directory_, beside_name_);
+  if (!keep) { // nobody has read it
+    old.reset();
+    std::error_code left;
+    fs::remove_all(fs::path{directory_} / old_name, left);
+    return;
+  }
+  write_current(directory_, beside_name_);
+  {
     const std::lock_guard lock{mutex_};
     store_.swap(old);
     std::swap(name_, old_name);
   }
+  auto unread = old->close();
   old.reset();
-  fs::remove_all(fs::path{directory_} / old_name, error);
-  if (!keep) return;
+  closing_.remove(std::move(unread), (fs::path{directory_} / old_name).string());
   raft_.durable(applied());
   watches_.replaced(applied());
   host_.log(SY_LOG_INFO, "a snapshot has replaced the state index=" + std::to_string(applied()));

@@ -2,6 +2,7 @@
 
 #include <switchyard/raft/consensus.hpp>
 
+#include <plugins/catalog/machine/closing_states.hpp>
 #include <plugins/catalog/machine/lock_delays.hpp>
 #include <plugins/catalog/query/watches.hpp>
 #include <plugins/catalog/state/sessions.hpp>
@@ -10,7 +11,6 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <future>
 #include <memory>
 #include <mutex>
 #include <span>
@@ -28,11 +28,12 @@ public:
   using Source = std::function<std::span<const std::byte>()>;
   using Told = std::function<void(const sy_raft_leadership&)>;
 
-  /// Opens the state, which is made where there is none. Throws Failure. `watches` and
-  /// `lock_delays` outlive this; `leadership` is told as sy_raft_machine.leadership.
+  /// Opens the state, which is made where there is none. Throws Failure. `closing`, `watches`
+  /// and `lock_delays` outlive this; `leadership` is told as sy_raft_machine.leadership.
   Machine(
       const Host& host,
       std::string directory,
+      ClosingStates& closing,
       Watches& watches,
       LockDelays& lock_delays,
       const RaftConsensus& raft,
@@ -48,7 +49,7 @@ public:
   [[nodiscard]] std::string damage() const { return store()->damage(); }
 
   /// As Store::close(), once raft calls this no more.
-  [[nodiscard]] std::future<void> close() { return store()->close(); }
+  [[nodiscard]] Store::Unread close() { return store()->close(); }
 
   /// Snapshots that are being written or read end soon, with Failure: raft has others later. Any
   /// thread.
@@ -80,6 +81,7 @@ private:
 
   const Host host_;
   const std::string directory_;
+  ClosingStates& closing_;
   Watches& watches_;
   LockDelays& lock_delays_;
   const RaftConsensus& raft_;

@@ -310,10 +310,12 @@ Store::Store(const std::string& directory, Durable durable, Complain complain)
   throw_unless_ok(
       rocksdb::DB::Open(options_of(flushes_, std::move(complain)), directory, &opened),
       "the state in " + directory + " cannot be opened");
+  std::promise<std::unique_ptr<Database>> unread;
+  unread_ = unread.get_future();
   database_.reset(
-      new Database{std::unique_ptr<rocksdb::DB>{opened}}, [closed = closed_](Database* database) {
-        delete database;
-        closed->set_value();
+      new Database{std::unique_ptr<rocksdb::DB>{opened}},
+      [unread = std::move(unread)](Database* database) mutable {
+        unread.set_value(std::unique_ptr<Database>{database});
       });
   std::string record;
   const bool any = database_->found(database_->rocks->Get({}, slice(kApplied), &record));
@@ -326,9 +328,9 @@ Store::~Store() {
   flush_at_end();
 }
 
-std::future<void> Store::close() {
+Store::Unread Store::close() {
   flush_at_end();
-  return closed_->get_future();
+  return std::move(unread_);
 }
 
 void Store::flush_at_end() noexcept {

@@ -152,10 +152,13 @@ public:
   /// Returns when what is committed is durable. Throws Failure.
   void flush_and_wait();
 
-  /// Does now what the destructor would wait for: that may fall to a thread that only reads. The
-  /// result is ready once this has gone and nobody reads what it was any more: the directory may be
-  /// opened again. Once, after the last commit.
-  [[nodiscard]] std::future<void> close();
+  /// Ready once the store has gone and nobody reads what it was any more. To drop what it gives
+  /// closes the directory, which waits for a compaction.
+  using Unread = std::future<std::unique_ptr<Database>>;
+
+  /// Flushes, and leaves the closing to whoever has the result: else both would fall to the last
+  /// reader, which may be a loop. Once, after the last commit.
+  [[nodiscard]] Unread close();
 
 private:
   class Flushes;
@@ -165,7 +168,7 @@ private:
   void flush_at_end() noexcept;
 
   const std::shared_ptr<Flushes> flushes_;
-  const std::shared_ptr<std::promise<void>> closed_ = std::make_shared<std::promise<void>>();
+  Unread unread_;
   std::shared_ptr<Database> database_;
   RecentRecords recent_;
   std::uint64_t written_ = 0; ///< the index that the database has

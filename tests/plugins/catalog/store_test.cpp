@@ -260,16 +260,21 @@ TEST(Store, TakesNoFileThatCannotBeBegunForTheEndOfAScan) {
   EXPECT_NE(store->damage(), "");
 }
 
-TEST(Store, IsFlushedByWhoClosesItAndNotByItsLastReader) {
+TEST(Store, IsFlushedAndClosedByWhoAsksForItAndNotByItsLastReader) {
   std::atomic<std::uint64_t> durable = 0;
   TemporaryStore store{[&](std::uint64_t index) { durable = index; }};
   store.apply(3, [](Transaction& transaction) { transaction.put("ka", "1"); });
-  const auto closed = store->close();
+  auto reader = store->snapshot();
+  auto unread = store->close();
   EXPECT_EQ(durable, 3U);
-  EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"ka"});
-  EXPECT_EQ(closed.wait_for(std::chrono::seconds{0}), std::future_status::timeout);
-  store.reopen();
-  EXPECT_EQ(closed.wait_for(std::chrono::seconds{0}), std::future_status::ready);
+  store.reopen([&](const std::string& directory) {
+    EXPECT_EQ(keys_below(*reader, "k"), Keys{"ka"});
+    EXPECT_EQ(unread.wait_for(std::chrono::seconds{0}), std::future_status::timeout);
+    reader.reset();
+    EXPECT_THROW(Store(directory, {}, [](std::string_view) {}), Failure) << "it is still open";
+    unread.get().reset();
+  });
+  EXPECT_EQ(store->applied(), 3U);
 }
 
 TEST(Store, KeepsNothingOfChangesThatAreGivenUp) {
