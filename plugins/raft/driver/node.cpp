@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <future>
 #include <random>
+#include <tuple>
 
 namespace switchyard::raft {
 namespace {
@@ -211,11 +212,10 @@ void Node::let_go() {
   overtaken_ = 0;
   leadership_.reset();
   core_.reset();
-  log_.reset();
   ballots_.reset();
-  snapshot_.reset();
-  known_snapshot_.reset();
   disk_.reset();
+  const std::tuple files{std::move(log_), std::move(snapshot_), std::move(known_snapshot_)};
+  lock.unlock(); // as in close_later()
 }
 
 /// Those of a core that has gone: the next one would be told of their end, and numbers its own as

@@ -151,6 +151,12 @@ public:
   /// For long reads from the disk, so that no loop waits for them.
   [[nodiscard]] Workers& files() noexcept { return files_; }
 
+  /// Drops there what may hold the last descriptor of a removed file: to close that frees its
+  /// blocks, some 1 s a GiB. Any thread.
+  void close_later(std::shared_ptr<const void> holder) {
+    files_.post([held = std::move(holder)] {});
+  }
+
   /// The file of the snapshot that is to be sent; null: the core knows a newer one. Any thread.
   [[nodiscard]] std::shared_ptr<const SnapshotFile> snapshot_of(const SnapshotMeta& meta);
 

@@ -35,7 +35,8 @@ void Node::carry_out(Append& action, Effects&) {
 void Node::carry_out(InstallSnapshot& action, Effects&) {
   if (!action.keeps_log) log_->reset(action.meta.index + 1);
   if (snapshot_) outdated_snapshot_ = snapshot_->name();
-  known_snapshot_ = snapshot_ = receipts_.at(action.request)->file;
+  snapshot_ = receipts_.at(action.request)->file;
+  close_later(std::exchange(known_snapshot_, snapshot_));
   installing_ = action.request;
   install_written_ = false;
   snapshot_error_.clear();

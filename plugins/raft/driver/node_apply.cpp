@@ -555,8 +555,7 @@ void Node::announce_saved() {
       machine_ && machine_->persistent() && machine_durable_ < unannounced_->last_command;
   if (behind && !(known_snapshot_ && unreadable_ == known_snapshot_->meta())) return;
   overtaken_ = 0;
-  // To close the last descriptor of a removed file frees its blocks, which takes time.
-  files_.post([old = std::exchange(known_snapshot_, snapshot_)] {});
+  close_later(std::exchange(known_snapshot_, snapshot_));
   core_->snapshot_saved(std::exchange(unannounced_, {})->meta, now());
 }
 

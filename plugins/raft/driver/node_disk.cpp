@@ -66,7 +66,8 @@ void Node::write_batch(std::unique_lock<std::mutex>& lock) {
   writing_ = false;
   if (done) {
     metrics_.writes.add();
-    log_->written(batch);
+    for (auto& chunk : log_->written(batch))
+      close_later(std::move(chunk));
     if (install != 0) install_written_ = true;
     if (!outdated.empty()) {
       files_.post([this, outdated] { static_cast<void>(disk_->remove(outdated)); });

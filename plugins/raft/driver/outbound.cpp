@@ -74,7 +74,7 @@ void Outbound::fail(sy_close_reason reason, std::string_view why) {
   output_ = Bytes{}; // it may have held the largest entry, and this object stays
   input_.clear();
   extent_.reset();
-  snapshot_.reset();
+  end_snapshot();
   snapshot_part_ = Bytes{};
   snapshot_reading_ = false;
   const auto lost = std::exchange(requests_, {});
@@ -164,11 +164,15 @@ void Outbound::fill_output() {
           const auto scale = part->empty() ? snapshot_size_ / kTimeoutScale : 0;
           requests_.front().deadline =
               all_.node->now() + all_.config.io_timeout * std::max<std::uint64_t>(1, scale);
-          if (part->empty()) snapshot_.reset();
+          if (part->empty()) end_snapshot();
           snapshot_part_ = *part;
           write();
         }));
   });
+}
+
+void Outbound::end_snapshot() {
+  if (snapshot_) all_.node->close_later(std::move(snapshot_)); // a newer one may have replaced it
 }
 
 void Outbound::stream_snapshot(Request& request) {

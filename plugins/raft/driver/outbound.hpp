@@ -54,6 +54,7 @@ private:
   void load(Request& request);
   void loaded(SendId id, Bytes bytes);
   void stream_snapshot(Request& request);
+  void end_snapshot();
   void wait_readable();
   void read();
   void take_answers();

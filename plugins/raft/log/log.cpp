@@ -88,18 +88,25 @@ LogBatch Log::take_batch() {
   return batch;
 }
 
-void Log::written(const LogBatch& batch) {
+std::vector<std::shared_ptr<LogChunk>> Log::written(const LogBatch& batch) {
   for (const auto& chunk : batch.chunks_) {
     BOOST_ASSERT(written_chunks_ < recent_.size() && recent_[written_chunks_] == chunk);
     last_written_ = chunk->segment->number;
     ++written_chunks_;
     written_bytes_ += chunk->bytes.size();
   }
+  const auto is_gone = [this](const auto& segment) {
+    return segment && !segments_.contains(segment->number);
+  };
+  std::vector<std::shared_ptr<LogChunk>> of_gone;
   while (written_chunks_ > 0 && written_bytes_ > settings_.recent_bytes) {
-    written_bytes_ -= recent_.front()->bytes.size();
+    auto& oldest = recent_.front();
+    written_bytes_ -= oldest->bytes.size();
+    if (is_gone(oldest->segment) || is_gone(oldest->seals)) of_gone.push_back(std::move(oldest));
     recent_.pop_front();
     --written_chunks_;
   }
+  return of_gone;
 }
 
 std::vector<std::shared_ptr<Segment>> Log::segments() const {

@@ -121,8 +121,9 @@ public:
   [[nodiscard]] bool has_batch() const noexcept;
   [[nodiscard]] LogBatch take_batch();
 
-  /// The batch was written: its bytes are read from the disk from now on.
-  void written(const LogBatch& batch);
+  /// The batch was written: its bytes are read from the disk from now on. Returns the chunks
+  /// that have left the memory for it and keep a segment open that the log has given back.
+  std::vector<std::shared_ptr<LogChunk>> written(const LogBatch& batch);
 
   /// Those that have been written to and are still needed.
   [[nodiscard]] std::vector<std::shared_ptr<Segment>> segments() const;

@@ -150,6 +150,32 @@ TEST(RaftLog, GivesBackSpace) {
   EXPECT_EQ(dump(*third), "200/3 far\n");
 }
 
+TEST(RaftLog, LeavesItToItsWriterToCloseWhatItHasRemoved) {
+  SimulatedDisk disk;
+  LogContent content;
+  std::string where;
+  constexpr LogSettings kForgetful{.segment_bytes = 1024, .recent_bytes = 4096};
+  const auto log = Log::open(disk, kForgetful, content, where).value();
+  std::vector<std::shared_ptr<LogChunk>> left;
+  const auto write = [&](int entries) {
+    for (; entries > 0; --entries) {
+      log->append(entry(log->last_index() + 1, 1, "content"));
+      auto batch = log->take_batch();
+      ASSERT_TRUE(batch.write(disk, kForgetful));
+      std::ranges::move(log->written(batch), std::back_inserter(left));
+    }
+  };
+  write(30);
+  const std::weak_ptr first = log->segments().front();
+  log->compact(29);
+  write(200);
+  EXPECT_FALSE(first.expired());
+  left.clear();
+  EXPECT_TRUE(first.expired());
+  write(200);
+  EXPECT_THAT(left, testing::IsEmpty());
+}
+
 TEST(RaftLog, RefusesDamageInTheMiddleAndNamesIt) {
   SimulatedDisk disk;
   {
