@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstring>
 #include <memory>
 #include <new>
 #include <span>
@@ -46,7 +47,7 @@ int read_wire(BIO* bio, char* into, std::size_t capacity, std::size_t* count) {
     return 0;
   }
   *count = std::min(capacity, wire.ahead.size());
-  std::ranges::copy(wire.ahead.first(*count), into);
+  std::memcpy(into, wire.ahead.data(), *count); // ranges::copy of libstdc++ 12 goes byte by byte
   wire.ahead = wire.ahead.subspan(*count);
   if (wire.ahead.empty()) wire.buffer.reset();
   return 1;
