@@ -1,9 +1,12 @@
 // The yardstick: gRPC's own C++ server with one callback method, and nothing in front of it.
 //
-//   grpcbench-server listen|accept     prints the port of 127.0.0.1 and serves until SIGTERM
+//   grpcbench-server listen|accept [CERTIFICATE KEY]
 //
-// With `accept` a loop of this program accepts, and hands descriptors to gRPC: what it costs that
+// It prints its port of 127.0.0.1 and serves until SIGTERM, under TLS if it has the two files. With
+// `accept` a loop of this program accepts, and hands descriptors to gRPC: what it costs that
 // somebody else does so.
+#include "text_of.hpp"
+
 #include <arpa/inet.h>
 #include <grpcpp/grpcpp.h>
 #include <netinet/tcp.h>
@@ -59,12 +62,19 @@ void hand_over(int listener, grpc::experimental::ExternalConnectionAcceptor& acc
   }
 }
 
+std::shared_ptr<grpc::ServerCredentials> tls(const char* certificate, const char* key) {
+  grpc::SslServerCredentialsOptions options;
+  options.pem_key_cert_pairs.push_back({text_of(key), text_of(certificate)});
+  return grpc::SslServerCredentials(options);
+}
+
 } // namespace
 
 int main(int argc, char** argv) {
-  const bool accepts = argc == 2 && std::string_view{argv[1]} == "accept";
-  if (argc != 2 || (!accepts && std::string_view{argv[1]} != "listen")) {
-    std::fputs("usage: grpcbench-server listen|accept\n", stderr);
+  const std::string_view how = argc == 2 || argc == 4 ? argv[1] : "";
+  const bool accepts = how == "accept";
+  if (!accepts && how != "listen") {
+    std::fputs("usage: grpcbench-server listen|accept [CERTIFICATE KEY]\n", stderr);
     return 2;
   }
   sigset_t ends;
@@ -75,7 +85,7 @@ int main(int argc, char** argv) {
   Echo echo;
   grpc::ServerBuilder builder;
   builder.RegisterService(&echo);
-  const auto credentials = grpc::InsecureServerCredentials();
+  const auto credentials = argc == 4 ? tls(argv[2], argv[3]) : grpc::InsecureServerCredentials();
   int port = 0;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor;
   if (accepts) {
