@@ -310,7 +310,7 @@ void Server::begin_to_lead() {
       router_.resume();
       const auto machine = this->machine();
       if (!machine) return;
-      take_charge_of(*machine->snapshot());
+      logged_at_boundary(host_, [&] { take_charge_of(*machine->snapshot()); });
       if (!looks_after_sessions_.exchange(true)) look_after_sessions(kSessionsSoon);
       observers_.lead(true);
       if (!leadership_.ready()) observers_.lead(false); // it was lost meanwhile
@@ -321,8 +321,10 @@ void Server::begin_to_lead() {
 }
 
 void Server::restored() {
-  configure_autopilot();
-  if (const auto machine = this->machine()) take_charge_of(*machine->snapshot());
+  logged_at_boundary(host_, [this] { // the restore has happened, whatever fails here
+    configure_autopilot();
+    if (const auto machine = this->machine()) take_charge_of(*machine->snapshot());
+  });
 }
 
 void Server::take_charge_of(const Snapshot& state) {
@@ -332,7 +334,7 @@ void Server::take_charge_of(const Snapshot& state) {
 }
 
 /// A session has no timer yet when its creation was answered to another version of the plugin, or
-/// to nobody, as it took too long.
+/// to nobody, as it took too long; or when the state could not be read.
 void Server::look_after_sessions(std::chrono::seconds after) {
   workers_.at(Workers::Clock::now() + after, [this, after] {
     const auto machine = this->machine();
@@ -340,8 +342,10 @@ void Server::look_after_sessions(std::chrono::seconds after) {
       looks_after_sessions_ = false;
       return;
     }
-    for (const auto& session : sessions::list(*machine->snapshot()))
-      session_timers_.begin(session.id, session.ttl);
+    logged_at_boundary(host_, [&] {
+      for (const auto& session : sessions::list(*machine->snapshot()))
+        session_timers_.begin(session.id, session.ttl);
+    });
     look_after_sessions(std::min<std::chrono::seconds>(2 * after, kSessionsInterval));
   });
 }

@@ -40,9 +40,8 @@ private:
   void begin() {
     workers_.cancel(alarm_);
     alarm_ = workers_.at(Workers::Clock::now() + ttl_, [this, index = applied_()] {
+      if (const std::lock_guard lock{mutex_}; leads_) begin(); // first: reap_ may throw
       reap_(index);
-      const std::lock_guard lock{mutex_};
-      if (leads_) begin();
     });
   }
 
