@@ -2,7 +2,6 @@
 
 #include <plugins/raft/log/disk.hpp>
 
-#include <algorithm>
 #include <string>
 
 namespace switchyard::raft {
@@ -17,10 +16,7 @@ public:
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
 
-  [[nodiscard]] bool is_there() const {
-    const auto names = disk_.list();
-    return names && std::ranges::count(*names, name_) != 0;
-  }
+  [[nodiscard]] boost::system::result<bool> is_there() const { return disk_.has(name_); }
 
   void make() const {
     if (disk_.open(name_)) static_cast<void>(disk_.sync());

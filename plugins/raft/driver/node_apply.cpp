@@ -42,6 +42,12 @@ private:
   LogPlace place_;                    ///< or on the disk
 };
 
+/// A swap of raft hands the failure over; only another state machine begins without it.
+std::string cannot_be_read(const std::string& what, boost::system::error_code error) {
+  return what + " cannot be read: " + error.message() +
+         "; it is tried again after a swap of the state machine's plugin, or a restart";
+}
+
 } // namespace
 
 bool Node::machine_due() const {
@@ -172,8 +178,12 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
     machine_has(at, snapshot->meta().index);
     return false;
   }
+  if (!marked) {
+    machine_failed(cannot_be_read(settings_.data_dir, marked.error()));
+    return false;
+  }
   const bool overwritten = *at >= overwritten_ && !(snapshot && *at == snapshot->meta().index);
-  if (const auto last = core_->log().last_index(); marked || overwritten || *at > last) {
+  if (const auto last = core_->log().last_index(); *marked || overwritten || *at > last) {
     lock.unlock();
     foreign.make();
     lock.lock();
@@ -214,7 +224,8 @@ bool Node::lacks_no_command(std::uint64_t applied, std::uint64_t last) {
     const auto entry = read.entry();
     if (!entry || entry->type == raftwire::EntryType::Command) return false;
   }
-  return !ForeignMark{*disk_, applied}.is_there();
+  const auto marked = ForeignMark{*disk_, applied}.is_there();
+  return marked && !*marked;
 }
 
 void Node::tell_callers(const Effects& effects) const {
@@ -318,7 +329,7 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
   for (std::size_t i = 0; i < reads.size(); ++i) {
     const auto read = reads[i].entry();
     if (!read) {
-      error = "entry " + std::to_string(first + i) + " cannot be read: " + read.error().message();
+      error = cannot_be_read("entry " + std::to_string(first + i), read.error());
       break;
     }
     const auto& entry = *read;

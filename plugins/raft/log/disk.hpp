@@ -2,6 +2,7 @@
 
 #include <boost/system/result.hpp>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -46,6 +47,13 @@ public:
   virtual ~Disk() = default;
 
   [[nodiscard]] virtual boost::system::result<std::vector<std::string>> list() = 0;
+
+  /// Whether list() has `name`. Needs no descriptor, of which there may be none for a moment.
+  [[nodiscard]] virtual boost::system::result<bool> has(const std::string& name) {
+    const auto names = list();
+    if (!names) return {boost::system::in_place_error, names.error()};
+    return std::find(names->begin(), names->end(), name) != names->end();
+  }
 
   /// Opens for reading and writing, an empty file if there is none.
   [[nodiscard]] virtual boost::system::result<std::unique_ptr<File>>

@@ -135,6 +135,12 @@ public:
     return names;
   }
 
+  result<bool> has(const std::string& name) override {
+    if (::faccessat(fd_.get(), name.c_str(), F_OK, 0) == 0) return true;
+    if (errno == ENOENT) return false;
+    return {boost::system::in_place_error, last_error()};
+  }
+
   result<std::unique_ptr<File>> open(const std::string& name) override {
     if (fenced_()) return LogError::Fenced;
     const int fd = ::openat(fd_.get(), name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
