@@ -105,7 +105,6 @@ private:
 rocksdb::Options
 options_of(std::shared_ptr<rocksdb::EventListener> listener, Store::Complain complain) {
   rocksdb::Options options;
-  options.create_if_missing = true;
   options.write_buffer_size = kWriteBufferBytes;
   options.arena_block_size = 256U << 10; // what an idle one takes
   options.max_open_files = kOpenFilesMax;
@@ -119,6 +118,16 @@ options_of(std::shared_ptr<rocksdb::EventListener> listener, Store::Complain com
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
+}
+
+/// RocksDB would begin anew, and drop them, when its file CURRENT is missing or refused to it.
+bool has_no_records(const std::string& directory) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator at{directory, error}, end; !error && at != end;
+       at.increment(error)) {
+    if (at->path().extension() == ".sst") return false;
+  }
+  return !error || error == std::errc::no_such_file_or_directory;
 }
 
 } // namespace
@@ -307,8 +316,10 @@ Store::Store(const std::string& directory, Durable durable, Complain complain)
   std::error_code later; // RocksDB would make it too, but complains first
   std::filesystem::create_directory(directory, later);
   rocksdb::DB* opened = nullptr;
+  auto options = options_of(flushes_, std::move(complain));
+  options.create_if_missing = has_no_records(directory);
   throw_unless_ok(
-      rocksdb::DB::Open(options_of(flushes_, std::move(complain)), directory, &opened),
+      rocksdb::DB::Open(options, directory, &opened),
       "the state in " + directory + " cannot be opened");
   std::promise<std::unique_ptr<Database>> unread;
   unread_ = unread.get_future();

@@ -260,6 +260,18 @@ TEST(Store, TakesNoFileThatCannotBeBegunForTheEndOfAScan) {
   EXPECT_NE(store->damage(), "");
 }
 
+TEST(Store, IsNotMadeAnewOverItsRecords) {
+  TemporaryStore store;
+  store.apply(3, [](Transaction& transaction) { transaction.put("ka", "1"); });
+  store.reopen([](const std::string& directory) {
+    std::filesystem::rename(directory + "/CURRENT", directory + "/aside");
+    for (int start = 0; start < 2; ++start)
+      EXPECT_THROW(Store(directory, {}, [](std::string_view) {}), Failure);
+    std::filesystem::rename(directory + "/aside", directory + "/CURRENT");
+  });
+  EXPECT_EQ(keys_below(*store->snapshot(), "k"), Keys{"ka"});
+}
+
 TEST(Store, IsFlushedAndClosedByWhoAsksForItAndNotByItsLastReader) {
   std::atomic<std::uint64_t> durable = 0;
   TemporaryStore store{[&](std::uint64_t index) { durable = index; }};
