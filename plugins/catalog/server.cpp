@@ -151,7 +151,8 @@ void Server::open() {
       lock_delays_,
       raft_,
       [this](const sy_raft_leadership& leadership) { led(leadership); });
-  lock_delays_.take_from(config_.data_dir, LockDelays::Clock::now());
+  if (!lock_delays_.take_from(config_.data_dir, LockDelays::Clock::now()))
+    host_.log(SY_LOG_WARN, "lock delays are lost: cannot read them in " + config_.data_dir);
   leadership_.set_open(true);
   current_in_ = 0;
   {

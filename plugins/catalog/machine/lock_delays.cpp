@@ -3,6 +3,7 @@
 #include <proto/msgpack/reader.hpp>
 #include <proto/msgpack/writer.hpp>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -57,13 +58,15 @@ bool LockDelays::keep_in(const std::string& directory, Clock::time_point now) co
   return out.good();
 }
 
-void LockDelays::take_from(const std::string& directory, Clock::time_point now) {
+bool LockDelays::take_from(const std::string& directory, Clock::time_point now) {
   std::ifstream in{file_in(directory), std::ios::binary};
-  if (!in) return;
-  const auto saved = (std::ostringstream{} << in.rdbuf()).str(); // which takes what a read throws
+  if (!in) return errno == ENOENT;
+  const auto read = std::ostringstream{} << in.rdbuf(); // which takes what a read throws
+  const auto saved = read.view();
   load(std::as_bytes(std::span{saved}), now);
   std::error_code stays; // and delays the same keys once more
   std::filesystem::remove(file_in(directory), stays);
+  return read.good();
 }
 
 } // namespace switchyard::catalog

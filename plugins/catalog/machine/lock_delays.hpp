@@ -43,8 +43,9 @@ public:
   /// save() for the next start, in `directory`. False when it cannot be written.
   [[nodiscard]] bool keep_in(const std::string& directory, Clock::time_point now) const;
 
-  /// load() of that, if it is there; it is removed. The time in between does not count.
-  void take_from(const std::string& directory, Clock::time_point now);
+  /// load() of that, if it is there; it is removed. The time in between does not count. False
+  /// when it could not be read.
+  [[nodiscard]] bool take_from(const std::string& directory, Clock::time_point now);
 
 private:
   static constexpr std::size_t kSweptMin = 64;

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
+
 namespace switchyard::catalog {
 namespace {
 
@@ -33,6 +35,19 @@ TEST(LockDelays, GoOnInTheNextVersion) {
   EXPECT_FALSE(next.has("a", kNow + 15s));
   EXPECT_FALSE(next.has("gone", kNow));
   EXPECT_TRUE(next.has("b", kNow + 4s));
+}
+
+TEST(LockDelays, TellAFileThatCannotBeReadFromNone) {
+  std::string directory = std::filesystem::temp_directory_path() / "catalog-XXXXXX";
+  ASSERT_NE(::mkdtemp(directory.data()), nullptr);
+  LockDelays delays;
+  EXPECT_TRUE(delays.take_from(directory, kNow));
+  delays.add("a", 15s, kNow);
+  EXPECT_TRUE(delays.keep_in(directory, kNow));
+  EXPECT_TRUE(delays.take_from(directory, kNow));
+  std::filesystem::create_directory(directory + "/lock-delays");
+  EXPECT_FALSE(delays.take_from(directory, kNow));
+  std::filesystem::remove_all(directory);
 }
 
 TEST(LockDelays, TakeWhatCanBeReadOfAnotherVersion) {
