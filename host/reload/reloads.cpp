@@ -508,9 +508,12 @@ Reloads::Reload::Fault Reloads::Reload::flip() {
   config() = next_;
   plugins().follow();
   if (const auto stuck = (*follow)()) warnings_.push_back(*stuck);
+  for (const auto* fresh : changed_) { // only now have its old users had their last new client
+    if (auto* before = fresh->plugin->warm()) before->give_no_leases();
+  }
   records().at_once([this] { record(); }); // before old code is called, which may crash
-  leave();
   take_signatures();
+  leave();
   for (const auto& wanted : next_.plugins) {
     if (auto warning = records().unsigned_before(wanted)) warnings_.push_back(*std::move(warning));
   }
@@ -581,6 +584,7 @@ void Reloads::Reload::leave() {
   const auto& around = reloads_.around.plugins;
   for (const auto* fresh : changed_) {
     auto& plugin = *fresh->plugin;
+    reloads_.around.swaps.restart_users(plugin);
     if (plugin.warm() != nullptr) reloads_.depart(plugin, plugin.retire());
   }
   std::vector<Generations*> parting; // sweep() may come in between
@@ -705,10 +709,6 @@ void Reloads::Reload::finish() {
   }
   reply_.end(std::move(answer));
   reloads_.around.swaps.hold(false);
-  if (!dry_run_) {
-    for (const auto* fresh : changed_)
-      reloads_.around.swaps.restart_users(*fresh->plugin);
-  }
   reloads_.current = nullptr;
 }
 

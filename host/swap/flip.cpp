@@ -88,7 +88,7 @@ switch_over(const SwapSurroundings& around, Generations& plugin) {
   const RealTime unpreempted;
   const auto begun = steady_clock::now();
   if (auto changed = change_hands(around, plugin); !changed) return changed.error();
-  // Not so in a reload, in which another plugin may be about to provide what this one drops.
+  // A reload does this later: another plugin may be about to provide what this one drops.
   if (auto* before = plugin.warm()) before->give_no_leases();
   around.plugins.reroute();
   around.switch_routes();

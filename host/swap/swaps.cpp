@@ -741,7 +741,7 @@ void Swaps::hold(bool held) noexcept {
 }
 
 void Swaps::restart_users(const Generations& provider) {
-  state_->restart_users(provider, nullptr, [this, &provider](const Refusal& why) {
+  state_->restart_users(provider, provider.warm(), [this, &provider](const Refusal& why) {
     state_->around.services.log.write(provider.name(), SY_LOG_ERROR, why.text);
   });
 }

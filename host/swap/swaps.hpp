@@ -59,8 +59,8 @@ public:
   /// While it is held no swap begins.
   void hold(bool held) noexcept;
 
-  /// Restarts those that want it so when `provider` has been replaced. One that cannot be is said
-  /// in the log.
+  /// Restarts those that want it so, from the next turn of the context on. `provider` has just been
+  /// replaced, and the generation before is still warm. One that cannot be is said in the log.
   void restart_users(const Generations& provider);
 
   /// The plugin is no more.

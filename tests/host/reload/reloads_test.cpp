@@ -215,6 +215,24 @@ TEST_F(Reloading, DoesWithUsersOfAProviderWhatTheirManifestsSay) {
   EXPECT_TRUE(plugin("first").serving().health()) << "it reaches its clock again";
 }
 
+TEST_F(Reloading, TakesAnInterfaceAwayWithTheFlipAndRestartsItsUsers) {
+  start({{"clock", "clock_drains_in_abort"}, {"user", "alarm_optional_restart"}});
+  auto* handle = yard.services.interfaces.open(this, "test", "test.clock/1");
+  write({{"clock", "one"}, {"user", "alarm_optional_restart"}});
+  EXPECT_EQ(reload(), "");
+  sy_lease lease{};
+  EXPECT_EQ(Interfaces::acquire(handle, &lease), SY_REVOKED) << "the one that has it drains";
+  Interfaces::release(&lease);
+  run_until(*context, [&] { return generation("user") == 2; });
+}
+
+TEST_F(Reloading, LeavesAnInterfaceToThePluginThatItHasMovedTo) {
+  start({{"from", "clock"}, {"to", "one"}, {"user", "alarm_well"}});
+  write({{"from", "one"}, {"to", "clock_too"}, {"user", "alarm_well"}});
+  EXPECT_EQ(reload(), "");
+  EXPECT_TRUE(plugin("user").serving().health());
+}
+
 TEST_F(Reloading, WaitsForAUserThatComesWithItAndWantsToLetGoFirst) {
   start({{"clock", "clock"}});
   write({{"clock", "clock", Pin::Yes}, {"first", "alarm_drain_first"}});
