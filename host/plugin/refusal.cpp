@@ -321,6 +321,14 @@ constexpr std::array kSentences{
         ReloadRenamed,
         "provides {} to plugin {}, whose on_swap would not be kept if plugin {} took its place: "
         "keep the name and change its library"},
+    Sentence{
+        RestartPinned,
+        "would restart plugin {}, whose {} plugin {} pins from this reload on: reload with the "
+        "change of this one first"},
+    Sentence{
+        RestartBeyondCap,
+        "would restart plugin {}, which changes too, and swap.generations of {} has no room for "
+        "both: raise that, or reload with the change of this one first"},
     Sentence{NotReloaded, "does not follow the configuration: {}"},
     Sentence{
         NothingToTakeBack,

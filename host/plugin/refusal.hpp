@@ -129,6 +129,8 @@ enum class RefusalCode : std::uint8_t {
   ReloadTwin,
   ReloadPinned,
   ReloadRenamed,
+  RestartPinned,
+  RestartBeyondCap,
   NotReloaded,
   NothingToTakeBack,
   NoWayBack,

@@ -43,10 +43,8 @@ OrRefusal<void> is_no_twin_of(const Instance& other, const Instance& fresh) {
 
 /// A new user starts before the flip, with the provider that is about to be replaced.
 OrRefusal<void> is_not_pinned_by(const Instance& user, const Instance& replaced) {
-  for (const auto& required : user.manifest()->requires_) {
-    if (required.on_swap == OnSwap::Pin && provides(*replaced.manifest(), required.interface))
-      return refuse(ReloadPinned, replaced.name(), {required.interface, user.name()});
-  }
+  if (const auto* pin = use_of(replaced, user, OnSwap::Pin))
+    return refuse(ReloadPinned, replaced.name(), {pin->interface, user.name()});
   return {};
 }
 
@@ -59,23 +57,15 @@ OrRefusal<void> may_overlap(
     const PluginSet& plugins) {
   const auto* known = plugins.find(fresh.name());
   const auto handed_over = known != nullptr && known->serving().state() == PluginState::Serving;
-  const auto is_removed = [removed](const Generations* plugin) {
-    return std::ranges::find(removed, plugin->name()) != removed.end();
-  };
   OrRefusal<void> fits;
   for (const auto& plugin : plugins.plugins()) {
     const auto& serving = plugin->serving();
-    const auto goes = is_removed(plugin.get());
+    const auto goes = std::ranges::find(removed, plugin->name()) != removed.end();
     if (fits && goes && !handed_over && serving.given_up()) fits = is_no_twin_of(serving, fresh);
     if (serving.state() != PluginState::Serving) continue;
     if (plugin->name() == fresh.name()) {
-      auto replaced = restarted_with(*plugin, plugins);
-      std::erase_if(replaced, is_removed);
-      replaced.insert(replaced.begin(), plugin.get());
-      for (const auto* provider : replaced) {
-        for (const auto* user : all_fresh) {
-          if (fits) fits = is_not_pinned_by(*user, provider->serving());
-        }
+      for (const auto* user : all_fresh) {
+        if (fits) fits = is_not_pinned_by(*user, serving);
       }
       continue;
     }

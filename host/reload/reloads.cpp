@@ -6,6 +6,7 @@
 #include <host/reload/difference.hpp>
 #include <host/reload/overlap.hpp>
 #include <host/reload/reloads.hpp>
+#include <host/reload/restarts.hpp>
 #include <host/services/services.hpp>
 #include <host/swap/behind_others.hpp>
 #include <host/swap/candidate.hpp>
@@ -16,7 +17,6 @@
 #include <host/swap/swap_records.hpp>
 #include <host/swap/swaps.hpp>
 #include <host/swap/trial.hpp>
-#include <host/swap/users.hpp>
 
 #include <boost/algorithm/string/join.hpp>
 #include <boost/json/array.hpp>
@@ -126,7 +126,8 @@ private:
   [[nodiscard]] std::string why_untrusted(const PluginConfig& wanted) const;
   [[nodiscard]] std::string refusal_of_file(const PluginConfig& wanted) const;
   Fault plan();
-  void tell_of_restarts(const Generations& provider);
+  [[nodiscard]] std::vector<const Instance*> serving_afterwards() const;
+  Fault foresee_restarts();
   OrRefusal<void> plan_hand_over(Fresh& fresh);
   Fault bring_up(Fresh& fresh);
   Fault flip();
@@ -197,13 +198,13 @@ void Reloads::Reload::step() {
   post_step();
 }
 
-/// See why_it_stays(). A plan fails as a whole, so that each of them may be the cause. False when
-/// none can be.
+/// See why_it_stays(). Each of them may be why a plan has failed, unless that has refused one of
+/// them. False when none can be the cause.
 bool Reloads::Reload::begin_anew_without_the_unasked(const Step& failed, const std::string& why) {
   auto staying = staying_;
+  const bool any = failed.phase == "planned" && (refused_ == nullptr || !refused_->tried);
   for (const auto& fresh : fresh_) {
-    const bool suspect =
-        failed.phase == "planned" || failed.plugin == fresh.name() || &fresh == refused_;
+    const bool suspect = any || failed.plugin == fresh.name() || &fresh == refused_;
     if (fresh.tried && suspect)
       staying.emplace(
           fresh.name(), failed.phase == "planned" ? why : why + std::string{kNextStartTakesIt});
@@ -435,8 +436,8 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
     if (auto fault = at(*fresh.wanted, fits)) return fault;
     if (auto losses = foresee_losses(*fresh.plugin, plugins().dispatch()->routes, routes_))
       warnings_.push_back(*std::move(losses));
-    if (!fresh.joins) tell_of_restarts(*fresh.plugin);
   }
+  if (auto fault = foresee_restarts()) return fault;
 
   for (const auto& fresh : fresh_) {
     if (fresh.tried) continue;
@@ -453,10 +454,34 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
   return std::nullopt;
 }
 
-/// Of its users that are in the answer for no other reason.
-void Reloads::Reload::tell_of_restarts(const Generations& provider) {
-  for (const auto* user : restarted_with(provider, plugins()))
-    change_of(user->name(), "restarted");
+std::vector<const Instance*> Reloads::Reload::serving_afterwards() const {
+  std::vector<const Instance*> serving;
+  for (const auto& wanted : next_.plugins) {
+    if (const auto fresh = std::ranges::find(fresh_, &wanted, &Fresh::wanted);
+        fresh != fresh_.end()) {
+      serving.push_back(fresh->generation);
+    } else if (const auto& known = *plugins().find(wanted.name); known.in_use()) {
+      serving.push_back(&known.serving());
+    }
+  }
+  return serving;
+}
+
+/// The answer says "restarted" of those that are in it for no other reason.
+Reloads::Reload::Fault Reloads::Reload::foresee_restarts() {
+  const auto serving = serving_afterwards();
+  for (const auto& fresh : fresh_) {
+    if (fresh.joins) continue;
+    const auto users =
+        plan_restarts(*fresh.plugin, serving, plugins(), reloads_.around.swaps, next_.swap);
+    if (!users) {
+      refused_ = &fresh;
+      return at(*fresh.wanted, users.error());
+    }
+    for (const auto* user : *users)
+      change_of(user->name(), "restarted");
+  }
+  return std::nullopt;
 }
 
 /// What is exclusive is handed over, and one such plugin at a time: a second could only wait, and

@@ -93,8 +93,7 @@ struct Swaps::State {
   [[nodiscard]] std::optional<Refusal>
   not_now(const Generations& plugin, const SwapConfig& limits) const;
   [[nodiscard]] std::vector<SwapStanding> related(const Generations& plugin) const;
-  [[nodiscard]] std::optional<Refusal>
-  no_restart_now(const Generations& provider, const SwapConfig& limits) const;
+  [[nodiscard]] std::optional<Refusal> no_restart_now(const Generations& provider) const;
   [[nodiscard]] std::optional<Refusal> no_swap_now(const Generations& plugin) const;
   [[nodiscard]] std::optional<Refusal> not_this_one_now(const Generations& plugin) const;
   std::shared_ptr<Swap> begin(
@@ -530,8 +529,7 @@ SwapStanding Swaps::State::standing(const Generations& plugin) const {
 std::optional<Refusal>
 Swaps::State::not_now(const Generations& plugin, const SwapConfig& limits) const {
   if (!wanted) return refuse(ServerEnds, plugin.name(), {});
-  if (auto refusal = host::not_now(standing(plugin), related(plugin), limits)) return refusal;
-  return no_restart_now(plugin, limits);
+  return host::not_now(standing(plugin), related(plugin), limits);
 }
 
 std::vector<SwapStanding> Swaps::State::related(const Generations& plugin) const {
@@ -542,10 +540,14 @@ std::vector<SwapStanding> Swaps::State::related(const Generations& plugin) const
 }
 
 /// What keeps a user from being swapped that would be restarted, at first or second hand.
-std::optional<Refusal>
-Swaps::State::no_restart_now(const Generations& provider, const SwapConfig& limits) const {
-  for (const auto* user : restarted_with(provider, around.plugins)) {
-    if (const auto refusal = host::not_now(standing(*user), {}, limits))
+std::optional<Refusal> Swaps::State::no_restart_now(const Generations& provider) const {
+  std::vector<const Instance*> serving;
+  for (const auto& plugin : around.plugins.plugins()) {
+    if (plugin->in_use()) serving.push_back(&plugin->serving());
+  }
+  for (const auto* user : restarted_with(provider, serving)) {
+    const auto& plugin = *around.plugins.find(user->name());
+    if (const auto refusal = host::not_now(standing(plugin), {}, around.config.swap))
       return refuse(NotRestartable, provider.name(), {refusal->text});
   }
   return std::nullopt;
@@ -554,6 +556,7 @@ Swaps::State::no_restart_now(const Generations& provider, const SwapConfig& limi
 /// Unlike a reload, a swap is undone when a loop does not follow, and its code could never leave.
 std::optional<Refusal> Swaps::State::no_swap_now(const Generations& plugin) const {
   if (auto refusal = not_now(plugin, around.config.swap)) return refusal;
+  if (auto refusal = no_restart_now(plugin)) return refusal;
   if (const auto stuck = around.stuck_loop()) return refuse(SwapStuckLoop, plugin.name(), {*stuck});
   return std::nullopt;
 }
@@ -561,7 +564,7 @@ std::optional<Refusal> Swaps::State::no_swap_now(const Generations& plugin) cons
 /// For what its candidate uses and provides, which is known once that is verified.
 std::optional<Refusal> Swaps::State::not_this_one_now(const Generations& plugin) const {
   if (auto busy = busy_relative(plugin.name(), related(plugin))) return busy;
-  return no_restart_now(plugin, around.config.swap);
+  return no_restart_now(plugin);
 }
 
 /// Begins a swap; an open window of the same plugin ends.

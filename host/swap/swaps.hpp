@@ -49,7 +49,8 @@ public:
 
   // For a transaction of another kind over the same plugins:
 
-  /// Why plugin `name` cannot be replaced now, under `limits`.
+  /// Why plugin `name` cannot be replaced now, under `limits`. Whoever would be restarted with it
+  /// is to be asked about too.
   [[nodiscard]] std::optional<Refusal>
   not_now(std::string_view name, const SwapConfig& limits) const;
 

@@ -4,13 +4,17 @@
 #include <algorithm>
 
 namespace switchyard::host {
+namespace {
+
+bool has(const Instance* generation, const std::string& interface) {
+  const auto* manifest = generation == nullptr ? nullptr : generation->manifest();
+  return manifest != nullptr && provides(*manifest, interface);
+}
+
+} // namespace
 
 std::vector<InterfaceUser>
 users_of(const Generations& provider, const PluginSet& plugins, const Instance* other) {
-  const auto has = [](const Instance* generation, const std::string& interface) {
-    const auto* manifest = generation == nullptr ? nullptr : generation->manifest();
-    return manifest != nullptr && provides(*manifest, interface);
-  };
   std::vector<InterfaceUser> found;
   for (const auto& plugin : plugins.plugins()) {
     if (plugin.get() == &provider || !plugin->in_use()) continue;
@@ -29,16 +33,27 @@ std::vector<InterfaceUser> users_of(
   return users;
 }
 
-std::vector<const Generations*>
-restarted_with(const Generations& provider, const PluginSet& plugins) {
-  std::vector<const Generations*> found{&provider};
-  for (std::size_t at = 0; at < found.size(); ++at) {
-    const auto* next = at == 0 ? provider.candidate() : nullptr;
-    for (const auto& user : users_of(*found[at], plugins, OnSwap::Restart, next)) {
-      if (std::ranges::find(found, user.plugin) == found.end()) found.push_back(user.plugin);
-    }
+const RequiredInterface* use_of(const Instance& provider, const Instance& user, OnSwap on_swap) {
+  for (const auto& required : user.manifest()->requires_) {
+    if (required.on_swap == on_swap && has(&provider, required.interface)) return &required;
   }
-  found.erase(found.begin());
+  return nullptr;
+}
+
+std::vector<const Instance*>
+restarted_with(const Generations& provider, std::span<const Instance* const> serving) {
+  std::vector<const Instance*> found;
+  const auto add_users_of = [&](const Instance& replaced) {
+    for (const auto* user : serving) {
+      if (user->name() != provider.name() && use_of(replaced, *user, OnSwap::Restart) != nullptr &&
+          std::ranges::find(found, user) == found.end())
+        found.push_back(user);
+    }
+  };
+  add_users_of(provider.serving());
+  if (const auto* candidate = provider.candidate()) add_users_of(*candidate);
+  for (std::size_t at = 0; at < found.size(); ++at) // which grows
+    add_users_of(*found[at]);
   return found;
 }
 

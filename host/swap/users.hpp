@@ -2,6 +2,7 @@
 
 #include <host/plugin/manifest.hpp>
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -31,9 +32,13 @@ users_of(const Generations& provider, const PluginSet& plugins, const Instance* 
     OnSwap on_swap,
     const Instance* other = nullptr);
 
-/// Who is restarted when `provider` is replaced, at first or second hand; each once. Its candidate
-/// may provide more than it does.
-[[nodiscard]] std::vector<const Generations*>
-restarted_with(const Generations& provider, const PluginSet& plugins);
+/// The first that `user`, which is verified, requires of `provider` with `on_swap`; null: nothing.
+[[nodiscard]] const RequiredInterface*
+use_of(const Instance& provider, const Instance& user, OnSwap on_swap);
+
+/// Who of those that are `serving` after the flip of `provider` is restarted then, at first or
+/// second hand; each once. Its candidate may provide more than it does.
+[[nodiscard]] std::vector<const Instance*>
+restarted_with(const Generations& provider, std::span<const Instance* const> serving);
 
 } // namespace switchyard::host

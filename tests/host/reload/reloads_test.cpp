@@ -275,7 +275,56 @@ TEST_F(Reloading, KeepsAProviderThatIsPinnedOrIsAboutToBe) {
 TEST_F(Reloading, AndOneWhoseRestartedUserIsAboutToBe) {
   start({{"clock", "clock"}, {"bell", "bell"}});
   write({{"clock", "clock", Pin::Yes}, {"bell", "bell"}, {"ear", "ear_pin"}});
-  EXPECT_THAT(reload(), HasSubstr("to plugin ear, which wants it pinned and would start"));
+  EXPECT_THAT(reload(), HasSubstr("plugin clock: would restart plugin bell, whose test.bell/1"));
+}
+
+TEST_F(Reloading, AlsoWhenThatUserComesWithIt) {
+  start({{"clock", "clock"}});
+  write({{"clock", "clock_too"}, {"bell", "bell"}, {"ear", "ear_pin"}});
+  ASSERT_THAT(reload(), HasSubstr("plugin ear pins from this reload on"));
+  write({{"clock", "clock_too"}});
+  EXPECT_EQ(reload(), "") << "as it was advised";
+  write({{"clock", "clock_too"}, {"bell", "bell"}, {"ear", "ear_pin"}});
+  EXPECT_EQ(reload(), "");
+}
+
+TEST_F(Reloading, AlsoWhenThatUserBringsWhatIsPinned) {
+  start({{"clock", "clock"}, {"bell", "alarm_restart"}});
+  write({{"clock", "clock_too"}, {"bell", "bell"}, {"ear", "ear_pin"}});
+  EXPECT_THAT(reload(Swapped::Ask, true), HasSubstr("plugin ear pins from this reload on"));
+}
+
+TEST_F(Reloading, AlsoWhenOnlyItsNewVersionProvidesWhatThatUses) {
+  start({{"clock", "one"}, {"bell", "bell_optional"}, {"ear", "ear_pin"}});
+  write({{"clock", "clock"}, {"bell", "bell_optional"}, {"ear", "ear_pin"}});
+  EXPECT_THAT(reload(), HasSubstr("restarted with it: plugin bell: "));
+}
+
+TEST_F(Reloading, ButNotForAUserThatIsRemoved) {
+  start({{"clock", "clock"}, {"bell", "bell"}, {"ear", "ear_pin"}});
+  write({{"clock", "clock_too"}});
+  EXPECT_EQ(reload(), "");
+}
+
+TEST_F(Reloading, KeepsNoOtherUpgradeBackForAUserThatCannotBeRestarted) {
+  start({{"clock", "clock"}, {"bell", "bell"}, {"ear", "ear_pin"}, {"other", "tag_64"}});
+  std::filesystem::rename(yard.put("clock_too"), yard.plugin_dir() / "clock.so");
+  std::filesystem::rename(yard.put("tag_64_too"), yard.plugin_dir() / "tag_64.so");
+  EXPECT_EQ(reload(), "");
+  EXPECT_EQ(generation("clock"), 1U);
+  EXPECT_GT(generation("other"), 1U);
+}
+
+TEST_F(Reloading, CountsTheRestartOfAUserThatChangesTooWhateverTheOrder) {
+  start({{"clock", "clock"}, {"user", "alarm_restart"}});
+  const Said clock{"clock", "clock_too"};
+  const Said user{"user", "alarm_restart", Pin::Yes};
+  for (const auto& order : {std::vector{user, clock}, std::vector{clock, user}}) {
+    write(order, "[swap]\ngenerations = 2\n");
+    EXPECT_THAT(reload(), HasSubstr("plugin user, which changes too, and swap.generations of 2"));
+  }
+  write({clock, user}, "[swap]\ngenerations = 3\n");
+  EXPECT_EQ(reload(), "");
 }
 
 TEST_F(Reloading, KeepsOneWhoseFileAloneIsAnotherForAUserThatIsAboutToPinIt) {
