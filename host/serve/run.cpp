@@ -288,7 +288,7 @@ public:
         [this](const Config& next, const RouteTable& routes) { return prepare(next, routes); },
         [this](ReloadEnd how, const std::string& line) {
           log_->log(level_of(how), "{}", line);
-          if (!draining_) tell_supervisor("READY=1");
+          net::post(*context_, [this] { say_when_reloaded(); }); // it is answered then
         }});
     const auto post = [context = context_](std::function<void()> run) {
       net::post(*context, std::move(run));
@@ -367,7 +367,8 @@ private:
 
   void take(int signal) {
     if (signal == SIGHUP) {
-      tell_supervisor("RELOADING=1");
+      if (!draining_) tell_supervisor("RELOADING=1");
+      unattended_.reset(); // that may have read the file of before
       return hang_up();
     }
     if (!std::exchange(draining_, true)) return drain(signal);
@@ -387,12 +388,22 @@ private:
   /// `said` is what it was last said to wait for.
   void hang_up(const std::string& said = {}) {
     const auto waits = reload_waits();
-    if (!waits) return static_cast<void>(reloads_->reload(Swapped::Keep, false));
+    if (!waits) {
+      unattended_ = reloads_->reload(Swapped::Keep, false);
+      return;
+    }
     if (*waits != said) log_->info("reload waits: {}", *waits);
     postponed_.expires_after(kPostponed);
     postponed_.async_wait([this, why = *waits](boost::system::error_code again) {
       if (!again) hang_up(why);
     });
+  }
+
+  /// The supervisor waits for the reload of the last SIGHUP: others may end or be refused before.
+  void say_when_reloaded() {
+    if (draining_ || !unattended_ || !unattended_->ended()) return;
+    unattended_.reset();
+    tell_supervisor("READY=1");
   }
 
   /// What Reloads needs of the server, and of the log.
@@ -451,6 +462,7 @@ private:
   std::string unsaved_; ///< of them, as logged
   std::optional<Swaps> swaps_;
   std::optional<Reloads> reloads_;
+  std::optional<ControlReply> unattended_; ///< of the reload that hang_up() has begun
   std::optional<Cluster> cluster_;
   std::optional<PluginCommands> plugins_;
 };

@@ -120,17 +120,30 @@ class Loops(unittest.TestCase):
 
 
 class Supervisor(unittest.TestCase):
+    def setUp(self):
+        self.told = self.enterContext(wire.socket.socket(wire.socket.AF_UNIX, wire.socket.SOCK_DGRAM))
+        self.told.bind(str(directory / "notify"))
+        self.addCleanup((directory / "notify").unlink)
+        self.told.settimeout(60)
+        self.server = self.enterContext(Server(swap={"window": "1h"}, env=os.environ | {"NOTIFY_SOCKET": self.told.getsockname()}))
+        self.assertEqual(self.told.recv(99), b"READY=1")
+
     def test_is_told_how_far_the_server_is(self):
-        with wire.socket.socket(wire.socket.AF_UNIX, wire.socket.SOCK_DGRAM) as told:
-            told.bind(str(directory / "notify"))
-            told.settimeout(60)
-            with Server(env=os.environ | {"NOTIFY_SOCKET": told.getsockname()}) as server:
-                self.assertEqual(told.recv(99), b"READY=1")
-                server.signal(signal.SIGHUP)
-                self.assertRegex(told.recv(99), b"RELOADING=1")
-                self.assertEqual(told.recv(99), b"READY=1")
-                server.signal(signal.SIGTERM)
-                self.assertRegex(told.recv(99), rb"^STOPPING=1\nEXTEND_TIMEOUT_USEC=\d{8,9}$")
+        self.server.signal(signal.SIGHUP)
+        self.assertEqual([self.told.recv(99), self.told.recv(99)], [b"RELOADING=1", b"READY=1"])
+        self.server.signal(signal.SIGTERM)
+        self.assertRegex(self.told.recv(99), rb"^STOPPING=1\nEXTEND_TIMEOUT_USEC=\d{8,9}$")
+
+    def test_hears_the_end_of_its_own_reload_and_of_no_other(self):
+        socket = "--socket", self.server.socket
+        command("plugin", "swap", "netrpc", *socket)
+        self.server.signal(signal.SIGHUP)
+        self.assertEqual(self.told.recv(99), b"RELOADING=1")
+        command("reload", *socket, expected=1)
+        self.server.signal(signal.SIGHUP)
+        self.assertEqual(self.told.recv(99), b"RELOADING=1", "and nothing in between")
+        command("plugin", "rollback", "netrpc", *socket)
+        self.assertEqual(self.told.recv(99), b"READY=1")
 
 
 class Checks(unittest.TestCase):
