@@ -472,8 +472,7 @@ Reloads::Reload::Fault Reloads::Reload::foresee_restarts() {
   const auto serving = serving_afterwards();
   for (const auto& fresh : fresh_) {
     if (fresh.joins) continue;
-    const auto users =
-        plan_restarts(*fresh.plugin, serving, plugins(), reloads_.around.swaps, next_.swap);
+    const auto users = plan_restarts(*fresh.plugin, serving, reloads_.around, next_.swap);
     if (!users) {
       refused_ = &fresh;
       return at(*fresh.wanted, users.error());

@@ -1,4 +1,5 @@
 #include <host/plugin/plugin_set.hpp>
+#include <host/reload/reloads.hpp>
 #include <host/reload/restarts.hpp>
 #include <host/swap/swaps.hpp>
 #include <host/swap/users.hpp>
@@ -10,19 +11,20 @@ namespace switchyard::host {
 OrRefusal<std::vector<const Instance*>> plan_restarts(
     const Generations& provider,
     std::span<const Instance* const> serving,
-    const PluginSet& plugins,
-    const Swaps& swaps,
+    const ReloadSurroundings& around,
     const SwapConfig& limits) {
   using enum RefusalCode;
   auto users = restarted_with(provider, serving);
   for (const auto* user : users) {
     const auto& name = user->name();
-    const auto* known = plugins.find(name);
+    if (const auto stuck = around.plugins.stuck_loop())
+      return refuse(NotRestartable, provider.name(), {refuse(SwapStuckLoop, name, {*stuck}).text});
+    const auto* known = around.plugins.plugins.find(name);
     if (known != nullptr && known->candidate() == user) { // it has been admitted, but only once
       if (known->in_use() && known->live() >= limits.generations)
         return refuse(
             RestartBeyondCap, provider.name(), {name, std::to_string(limits.generations)});
-    } else if (const auto refusal = swaps.not_now(name, limits)) {
+    } else if (const auto refusal = around.swaps.not_now(name, limits)) {
       return refuse(NotRestartable, provider.name(), {refusal->text});
     }
     for (const auto* other : serving) {

@@ -9,8 +9,7 @@ namespace switchyard::host {
 
 class Generations;
 class Instance;
-class PluginSet;
-class Swaps;
+struct ReloadSurroundings;
 struct SwapConfig;
 
 /// Who is restarted behind a reload that replaces `provider` by its candidate, or the refusal of
@@ -19,8 +18,7 @@ struct SwapConfig;
 [[nodiscard]] OrRefusal<std::vector<const Instance*>> plan_restarts(
     const Generations& provider,
     std::span<const Instance* const> serving,
-    const PluginSet& plugins,
-    const Swaps& swaps,
+    const ReloadSurroundings& around,
     const SwapConfig& limits);
 
 } // namespace switchyard::host

@@ -64,7 +64,14 @@ protected:
     set.emplace(yard.config, yard.services, LoopServices{});
     static_cast<void>(set->start());
     const SwapSurroundings around{
-        context, yard.config, *set, yard.services, records, [] {}, [] { return std::nullopt; }};
+        context,
+        yard.config,
+        *set,
+        yard.services,
+        records,
+        [] {},
+        [] { return std::nullopt; },
+        [this] { return stuck; }};
     swaps.emplace(around);
     reloads.emplace(ReloadSurroundings{
         around,
@@ -422,6 +429,13 @@ TEST_F(Reloading, GoesThroughWithAStuckLoopAndSaysSo) {
   EXPECT_EQ(reload(), "");
   EXPECT_EQ(generation("one"), 2U);
   EXPECT_THAT(said, Contains("reloaded, but loop 0 is stuck"));
+}
+
+TEST_F(Reloading, UnlessAUserWouldHaveToBeRestarted) {
+  start({{"clock", "clock"}, {"user", "alarm_restart"}});
+  stuck = "loop 1 is stuck";
+  write({{"clock", "clock_too"}, {"user", "alarm_restart"}});
+  EXPECT_THAT(reload(), HasSubstr("with it: plugin user: is not swapped, for loop 1 is stuck"));
 }
 
 TEST_F(Reloading, AndSwapsWaitForEachOther) {
