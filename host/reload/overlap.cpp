@@ -48,6 +48,17 @@ OrRefusal<void> is_not_pinned_by(const Instance& user, const Instance& replaced)
   return {};
 }
 
+/// It starts with `other` too, when an interface of that goes to `fresh` only in the flip.
+OrRefusal<void> may_move_under(const Instance& user, const Instance& other, const Instance& fresh) {
+  for (const auto& required : user.manifest()->requires_) {
+    const auto& interface = required.interface;
+    if ((required.on_swap == OnSwap::Pin || required.on_swap == OnSwap::DrainFirst) &&
+        provides(*other.manifest(), interface) && provides(*fresh.manifest(), interface))
+      return refuse(ReloadRenamed, other.name(), {interface, user.name(), fresh.name()});
+  }
+  return {};
+}
+
 } // namespace
 
 OrRefusal<void> may_overlap(
@@ -70,6 +81,9 @@ OrRefusal<void> may_overlap(
       continue;
     }
     if (fits) fits = may_take_users_of(*plugin, fresh, removed, plugins);
+    for (const auto* user : all_fresh) { // one that joins has the leases from its start on
+      if (fits && known != nullptr) fits = may_move_under(*user, serving, fresh);
+    }
     if (fits && goes && !handed_over) fits = is_no_twin_of(serving, fresh);
   }
   std::size_t retained = 0; // each time that it was added, it began to count anew

@@ -353,6 +353,16 @@ TEST_F(Reloading, PutsNoProviderOfAnotherNameUnderAUserThatHasRulesForASwap) {
   EXPECT_EQ(reload(), "");
 }
 
+TEST_F(Reloading, NorUnderOneThatComesWithIt) {
+  start({{"from", "clock"}, {"to", "one"}});
+  for (const auto* user : {"alarm_pin", "alarm_drain_first"}) {
+    write({{"to", "clock_too"}, {"user", user}});
+    EXPECT_THAT(reload(), HasSubstr("to plugin user, whose on_swap")) << user;
+  }
+  write({{"watch", "clock_too"}, {"user", "alarm_pin"}});
+  EXPECT_EQ(reload(), "") << "that starts with the new one";
+}
+
 TEST_F(Reloading, SaysWhoIsRestartedWithAProvider) {
   start({{"clock", "clock"}, {"user", "alarm_restart"}});
   write({{"clock", "clock_too"}, {"user", "alarm_restart"}});
