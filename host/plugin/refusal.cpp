@@ -320,7 +320,7 @@ constexpr std::array kSentences{
     Sentence{
         ReloadRenamed,
         "provides {} to plugin {}, whose on_swap would not be kept if plugin {} took its place: "
-        "keep the name and change its library"},
+        "leave the interface with this name and change its library, or take that user out first"},
     Sentence{
         RestartPinned,
         "would restart plugin {}, whose {} plugin {} pins from this reload on: reload with the "

@@ -48,7 +48,7 @@ OrRefusal<void> is_not_pinned_by(const Instance& user, const Instance& replaced)
   return {};
 }
 
-/// It starts with `other` too, when an interface of that goes to `fresh` only in the flip.
+/// It starts with `other` too, when an interface of that goes to `fresh` only later.
 OrRefusal<void> may_move_under(const Instance& user, const Instance& other, const Instance& fresh) {
   for (const auto& required : user.manifest()->requires_) {
     const auto& interface = required.interface;
@@ -81,8 +81,9 @@ OrRefusal<void> may_overlap(
       continue;
     }
     if (fits) fits = may_take_users_of(*plugin, fresh, removed, plugins);
-    for (const auto* user : all_fresh) { // one that joins has the leases from its start on
-      if (fits && known != nullptr) fits = may_move_under(*user, serving, fresh);
+    for (const auto* user : all_fresh) {
+      if (user == &fresh && known == nullptr) break; // one that joins has the leases from its start
+      if (fits) fits = may_move_under(*user, serving, fresh);
     }
     if (fits && goes && !handed_over) fits = is_no_twin_of(serving, fresh);
   }

@@ -4,6 +4,7 @@
 #include <host/swap/swaps.hpp>
 #include <host/swap/users.hpp>
 
+#include <algorithm>
 #include <string>
 
 namespace switchyard::host {
@@ -15,6 +16,10 @@ OrRefusal<std::vector<const Instance*>> plan_restarts(
     const SwapConfig& limits) {
   using enum RefusalCode;
   auto users = restarted_with(provider, serving);
+  const auto comes_back = [&](const Instance* user) {
+    return use_of(*user, *provider.candidate(), OnSwap::Restart) != nullptr;
+  };
+  if (std::ranges::any_of(users, comes_back)) users.push_back(provider.candidate());
   for (const auto* user : users) {
     const auto& name = user->name();
     if (const auto stuck = around.plugins.stuck_loop())

@@ -50,7 +50,7 @@ restarted_with(const Generations& provider, std::span<const Instance* const> ser
         found.push_back(user);
     }
   };
-  add_users_of(provider.serving());
+  if (provider.in_use()) add_users_of(provider.serving());
   if (const auto* candidate = provider.candidate()) add_users_of(*candidate);
   for (std::size_t at = 0; at < found.size(); ++at) // which grows
     add_users_of(*found[at]);

@@ -334,6 +334,17 @@ TEST_F(Reloading, CountsTheRestartOfAUserThatChangesTooWhateverTheOrder) {
   EXPECT_EQ(reload(), "");
 }
 
+TEST_F(Reloading, AndThatOfTheProviderWhenItComesToUseItsUser) {
+  start({{"turns", "clock"}, {"bell", "bell_optional"}});
+  const std::vector<Said> next{{"turns", "ear_restart"}, {"bell", "bell_optional"}};
+  write(next, "[swap]\ngenerations = 2\n");
+  ASSERT_THAT(reload(), HasSubstr("plugin turns, which changes too, and swap.generations of 2"));
+  write(next);
+  EXPECT_EQ(reload(), "");
+  const auto reloaded = generation("turns");
+  run_until(*context, [&] { return generation("turns") > reloaded; });
+}
+
 TEST_F(Reloading, KeepsOneWhoseFileAloneIsAnotherForAUserThatIsAboutToPinIt) {
   start({{"clock", "clock"}});
   std::filesystem::rename(yard.put("clock_too"), yard.plugin_dir() / "clock.so");
@@ -361,6 +372,21 @@ TEST_F(Reloading, NorUnderOneThatComesWithIt) {
   }
   write({{"watch", "clock_too"}, {"user", "alarm_pin"}});
   EXPECT_EQ(reload(), "") << "that starts with the new one";
+}
+
+TEST_F(Reloading, NorUnderOneThatHasToStartBeforeItsNewProvider) {
+  start({{"clock", "clock"}});
+  write({{"watch", "clock_with_bell"}, {"user", "bell_optional_pin"}});
+  EXPECT_THAT(reload(), HasSubstr("to plugin user, whose on_swap"));
+}
+
+TEST_F(Reloading, PromisesNoRestartForWhatAFailedVersionHasProvided) {
+  start({{"clock", "clock"}, {"user", "alarm_optional_restart"}});
+  plugin("clock").serving().fail(refuse(RefusalCode::NotReloaded, "clock", {"it is lost"}));
+  set->reroute();
+  write({{"clock", "one"}, {"user", "alarm_optional_restart"}});
+  EXPECT_EQ(reload(), "");
+  EXPECT_THAT(serialize(answer), testing::Not(HasSubstr("restarted")));
 }
 
 TEST_F(Reloading, SaysWhoIsRestartedWithAProvider) {
