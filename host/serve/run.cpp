@@ -368,6 +368,7 @@ private:
   void take(int signal) {
     if (signal == SIGHUP) {
       if (!draining_) tell_supervisor("RELOADING=1");
+      said_reloading_ = true;
       unattended_.reset(); // that may have read the file of before
       return hang_up();
     }
@@ -389,6 +390,7 @@ private:
   void hang_up(const std::string& said = {}) {
     const auto waits = reload_waits();
     if (!waits) {
+      postponed_.cancel(); // this is that one too
       unattended_ = reloads_->reload(Swapped::Keep, false);
       return;
     }
@@ -403,7 +405,7 @@ private:
   void say_when_reloaded() {
     if (draining_ || !unattended_ || !unattended_->ended()) return;
     unattended_.reset();
-    tell_supervisor("READY=1");
+    if (std::exchange(said_reloading_, false)) tell_supervisor("READY=1");
   }
 
   /// What Reloads needs of the server, and of the log.
@@ -463,6 +465,7 @@ private:
   std::optional<Swaps> swaps_;
   std::optional<Reloads> reloads_;
   std::optional<ControlReply> unattended_; ///< of the reload that hang_up() has begun
+  bool said_reloading_ = false;            ///< to the supervisor, who waits for READY=1
   std::optional<Cluster> cluster_;
   std::optional<PluginCommands> plugins_;
 };

@@ -145,6 +145,16 @@ class Supervisor(unittest.TestCase):
         command("plugin", "rollback", "netrpc", *socket)
         self.assertEqual(self.told.recv(99), b"READY=1")
 
+    def test_hears_nothing_of_a_command_that_was_put_off(self):
+        file = "--config", self.server.file
+        command("plugin", "swap", "netrpc", *file)
+        command("reload", "--keep", "--or-later", *file)
+        command("plugin", "rollback", "netrpc", *file)
+        self.server.wait_for_line("reloaded ")
+        self.server.status()  # its loop has had another turn
+        self.server.signal(signal.SIGTERM)
+        self.assertRegex(self.told.recv(99), rb"^STOPPING=1")
+
 
 class Checks(unittest.TestCase):
     def test_any_number_at_once_beside_the_server(self):
