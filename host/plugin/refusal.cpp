@@ -278,8 +278,7 @@ constexpr std::array kSentences{
         "them first"},
     Sentence{
         PauseTooLong, "the hand-over had taken {} when it was taken back, and swap.pause is {}"},
-    Sentence{
-        NotGoneOn, "generation {} cannot go on, either: {}: {}restart the server; before that: {}"},
+    Sentence{NotGoneOn, "generation {} cannot go on, either: {}{}; before that: {}"},
     Sentence{LoopStuck, "cannot begin to serve: {}"},
     Sentence{SwapStuckLoop, "is not swapped, for {}; unless that goes on, restart the server"},
     Sentence{NotWell, "generation {} was not well {} after {}: {}"},

@@ -77,16 +77,16 @@ Refusal withdraw(
   if (back) return why;
   auto& lost = plugin.serving();
   const auto number = std::to_string(lost.generation());
-  const auto* const or_swap = lost.code_stays() ? "" : "mend that and swap again, or ";
-  auto refusal = refuse(NotGoneOn, plugin.name(), {number, back.error().text, or_swap, why.text});
+  const auto said = [&](const char* advice) {
+    return refuse(NotGoneOn, plugin.name(), {number, back.error().text, advice, why.text});
+  };
+  lost.mark_lost(said("").text);
+  if (const auto stuck = reroute(around); !lost.code_stays())
+    stuck ? lost.give_up(*stuck) : lost.fail(said(""));
+  auto refusal = said( // only now, for it may have been given up in its stop()
+      lost.code_stays() ? ": restart the server"
+                        : ": mend that and swap again, or restart the server");
   lost.mark_lost(refusal.text);
-  const auto stuck = reroute(around);
-  if (lost.code_stays()) return refusal;
-  if (stuck) {
-    lost.give_up(*stuck);
-  } else {
-    lost.fail(refusal);
-  }
   return refusal;
 }
 

@@ -89,7 +89,8 @@ list(APPEND versions answerer)
 switchyard_versions(answerer answerer ${swapped}/answerer.json exclusive crash_in_init needs_provider)
 switchyard_versions(answerer answerer answerer/manifest.json hangs drops without_call)
 switchyard_versions(exclusive exclusive exclusive/manifest.json good opens_in_check fail_in_start fail_in_quiesce hang_in_quiesce fail_in_take_over
-  hang_in_take_over slow_in_take_over unwell unwell_for_good hang_in_health never_goes_on closes)
+  hang_in_take_over slow_in_take_over unwell unwell_for_good hang_in_health never_goes_on never_ends closes)
+target_compile_definitions(exclusive_never_ends PRIVATE NEVER_GOES_ON)
 target_compile_definitions(exclusive_unwell_for_good PRIVATE UNWELL FAIL_IN_QUIESCE)
 file(READ exclusive/manifest.json manifest)
 string(JSON manifest SET "${manifest}" protocols 0 trial "{\"answer\": \"6f6b0a\"}") # "ok\n"

@@ -205,6 +205,12 @@ class Exclusive(unittest.TestCase):
             self.assertEqual(ask(server.address), b"1\n")
             swapped.result()
 
+    def test_no_swap_is_advised_that_would_be_refused(self):
+        with self.server("never_ends") as server:
+            self.assertIn("the disk is full: restart the server", self.swap(server, "fail_in_take_over", expected=1))
+            self.assertNotIn("swap again", command("plugin", "why", "exclusive", "--socket", server.socket))
+            self.assertIn("may still be at work: restart the server", self.swap(server, "good", expected=1))
+
     def test_when_neither_can_go_on_the_others_serve(self):
         with self.server("never_goes_on", pause="1s") as server:
             callers = Callers(lambda: ask(server.address), CLIENTS, PAUSE)

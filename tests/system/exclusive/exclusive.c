@@ -194,6 +194,10 @@ static void abort_all(sy_instance* self) {
 
 static sy_status stop(sy_instance* self, sy_error* error) {
   (void)error;
+#if defined(NEVER_ENDS)
+  while (self->quiesced)
+    pause();
+#endif
   if (self->file >= 0) close(self->file);
   self->file = -1;
   return SY_OK;
