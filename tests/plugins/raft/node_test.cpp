@@ -337,6 +337,9 @@ TEST_F(RaftSuccession, OpensTheDirectoryAnewWhenNothingComesBack) {
 TEST_F(RaftSuccession, WritesNothingOnceTheOneBeforeHasGoneOnWithoutIt) {
   next->take_over(hand_over(), node->lock()); // and is given up, but not stopped
   ASSERT_TRUE(leads(*next));
+  std::swap(node, next);
+  ASSERT_TRUE(adds_nonvoter("s4")); // so it has committed in its term, and would take another
+  std::swap(node, next);
   node->begin(founders(1));
   ASSERT_TRUE(leads(*node));
   EXPECT_EQ(apply("b"), "2");
@@ -350,7 +353,7 @@ TEST_F(RaftSuccession, WritesNothingOnceTheOneBeforeHasGoneOnWithoutIt) {
   next->end();
   restart();
   node->begin({});
-  EXPECT_THAT(members(), testing::ElementsAre("s1", "s2"));
+  EXPECT_THAT(members(), testing::ElementsAre("s1", "s2", "s4"));
 }
 
 TEST_F(RaftSuccession, ChangesNoFileByAClaimThatIsOver) {
