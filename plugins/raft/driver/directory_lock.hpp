@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstring>
 #include <fcntl.h>
 #include <optional>
@@ -28,6 +29,7 @@ public:
     const auto name = path + "/lock";
     fd_ = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd_ < 0) fail("cannot open ", name);
+    claim();
     if (::flock(fd_, LOCK_EX | LOCK_NB) == 0) return;
     ::close(fd_);
     throw Failure{
@@ -39,9 +41,10 @@ public:
 
   /// The lock that `descriptor` is, of another instance that has the directory, and goes on to have
   /// it: whoever lets go of it last gives it back. Throws Failure when it is that of another one.
-  /// Claims the directory before anything can wait for the disk: later it might be given up, and
-  /// would fence off who has gone on.
-  DirectoryLock(const std::string& path, int descriptor) : token_{next_token(descriptor)} {
+  /// Goes on with the `token` of that one, 0 if it has told none: a claim of its own might come so
+  /// late that it fences off who has gone on without it.
+  DirectoryLock(const std::string& path, int descriptor, std::uint64_t token)
+      : token_{token != 0 ? static_cast<off_t>(token) : next_token(descriptor)} {
     if (is_not_of(path, identity_of(descriptor))) {
       throw Failure{
           SY_INVALID,
@@ -65,6 +68,9 @@ public:
   /// Fences off whoever has claimed the directory before: a generation that the host has given up
   /// shares the lock, and may go on whenever the disk lets it.
   void claim() noexcept { token_ = next_token(fd_); }
+
+  /// The fencing token of the last claim; never 0.
+  [[nodiscard]] std::uint64_t token() const noexcept { return static_cast<std::uint64_t>(token_); }
 
   /// Of the last claim, for as long as this lives.
   [[nodiscard]] Fence fence() const {

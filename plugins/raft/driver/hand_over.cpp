@@ -45,7 +45,8 @@ std::string encode(const HandOver& handed) {
       {"silence", handed.silence},
       {"overwritten", handed.overwritten},
       {"leader_id", handed.leader_id},
-      {"leader_address", handed.leader_address}});
+      {"leader_address", handed.leader_address},
+      {"fencing_token", handed.fencing_token}});
 }
 
 HandOver decode_hand_over(std::span<const std::byte> text) {
@@ -73,6 +74,7 @@ HandOver decode_hand_over(std::span<const std::byte> text) {
   read_if_told(object, "overwritten", handed.overwritten);
   read_if_told(object, "leader_id", handed.leader_id);
   read_if_told(object, "leader_address", handed.leader_address);
+  read_if_told(object, "fencing_token", handed.fencing_token);
   if (handed.last_term > handed.ballot.term || handed.snapshot_index > handed.commit_index ||
       handed.commit_index > handed.last_index) {
     refuse("its numbers contradict each other");

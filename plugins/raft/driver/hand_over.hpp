@@ -28,6 +28,7 @@ struct HandOver {
   std::uint64_t overwritten = UINT64_MAX; ///< the first entry replaced with no state machine there
   std::string leader_id{};                ///< whom it follows
   std::string leader_address{};
+  std::uint64_t fencing_token = 0; ///< DirectoryLock::token()
 
   friend bool operator==(const HandOver&, const HandOver&) = default;
 };

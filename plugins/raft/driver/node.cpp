@@ -53,7 +53,7 @@ void Node::begin(const raftwire::Configuration& founders) {
     configure(std::move(stored), settings_.data_dir, settings_.log, 1, founders); // on each alike
     return open_directory();
   };
-  begin(open_locked(-1, open), [&] {
+  begin(open_locked(open), [&] {
     if (founders.servers.size() <= 1 || core_->configurations().latest().servers.size() != 1)
       return;
     host_.log(
@@ -64,15 +64,15 @@ void Node::begin(const raftwire::Configuration& founders) {
   if (std::exchange(led_, false)) campaign(); // it has let go, and nobody could go on
 }
 
-/// Takes the directory, by the lock `handed` unless that is -1, and opens it. Without the mutex:
-/// loops would wait for the disk.
-Stored Node::open_locked(int handed, const std::function<Stored()>& open) {
+/// Takes the directory, by the lock `handed` and its `token` unless that is -1, and opens it.
+/// Without the mutex: loops would wait for the disk.
+Stored Node::open_locked(const std::function<Stored()>& open, int handed, std::uint64_t token) {
   if (lock_) {
     lock_->claim();
     return open();
   }
-  auto taken =
-      handed < 0 ? DirectoryLock{settings_.data_dir} : DirectoryLock{settings_.data_dir, handed};
+  auto taken = handed < 0 ? DirectoryLock{settings_.data_dir}
+                          : DirectoryLock{settings_.data_dir, handed, token};
   std::unique_lock lock{mutex_};
   lock_.emplace(std::move(taken));
   lock.unlock();

@@ -291,7 +291,8 @@ private:
   static void timer_fired(void* self) noexcept;
 
   // node.cpp
-  [[nodiscard]] Stored open_locked(int handed, const std::function<Stored()>& open);
+  [[nodiscard]] Stored
+  open_locked(const std::function<Stored()>& open, int handed = -1, std::uint64_t token = 0);
   [[nodiscard]] Stored open_directory() const;
   void begin(Stored stored, const std::function<void()>& prepare);
   void warn_of_address() const;

@@ -121,7 +121,8 @@ HandOver Node::quiet() {
       silence(),
       overwritten_,
       led_ ? "" : leader_.id,
-      led_ ? "" : leader_.address};
+      led_ ? "" : leader_.address,
+      lock_->token()};
 }
 
 void Node::hush() {
@@ -173,7 +174,7 @@ void Node::take_over(const HandOver& handed, int lock) {
     stored.durable.commit_index = std::min(handed.commit_index, handed.last_index);
     return stored;
   };
-  begin(open_locked(lock, open), [&] {
+  begin(open_locked(open, lock, handed.fencing_token), [&] {
     (machine_ ? machine_error_ : inherited_error_) = handed.machine_error;
     const auto uptime = static_cast<std::uint64_t>(now().time_since_epoch().count());
     machine_failed_at_ = now() - std::chrono::nanoseconds{std::min(handed.silence, uptime)};

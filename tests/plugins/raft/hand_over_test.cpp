@@ -22,7 +22,11 @@ TEST(RaftHandOver, IsReadAsItWasWritten) {
       9,
       true,
       "entry 4: \"no\"\n\xfe",
-      12};
+      12,
+      5,
+      "s2",
+      "s2:1",
+      8};
   EXPECT_EQ(decode(encode(handed)), handed);
   EXPECT_EQ(decode(encode(HandOver{})), HandOver{});
 }

@@ -356,9 +356,24 @@ TEST_F(RaftSuccession, WritesNothingOnceTheOneBeforeHasGoneOnWithoutIt) {
   EXPECT_THAT(members(), testing::ElementsAre("s1", "s2", "s4"));
 }
 
+TEST_F(RaftSuccession, FencesNobodyOffWhenItBeginsAfterItWasGivenUp) {
+  const auto handed = hand_over();
+  node->begin({});
+  EXPECT_THROW(next->take_over(handed, node->lock()), Failure);
+  EXPECT_TRUE(adds_nonvoter("s3"));
+}
+
+TEST_F(RaftSuccession, FollowsAVersionThatTellsNoFencingToken) {
+  auto handed = hand_over();
+  handed.fencing_token = 0;
+  next->take_over(handed, node->lock());
+  std::swap(node, next);
+  EXPECT_TRUE(adds_nonvoter("s3"));
+}
+
 TEST_F(RaftSuccession, ChangesNoFileByAClaimThatIsOver) {
-  static_cast<void>(hand_over());
-  const DirectoryLock given_up{directory, node->lock()};
+  const auto handed = hand_over();
+  const DirectoryLock given_up{directory, node->lock(), handed.fencing_token};
   const auto disk = open_directory(directory, given_up.fence()).value();
   const auto file = disk->open("own").value();
   const std::array<std::byte, 2> bytes{};
