@@ -172,7 +172,7 @@ class Services(unittest.TestCase):
         founder = {"node": "s1", "address": f"127.0.0.1:{port}"}
         plugins = stage.Ours.plugins(founder, [founder], scratch) | {"grpc": {"library": "grpc.so"}}
         server = self.enterContext(Server(
-            env=os.environ | {"LD_PRELOAD": os.environ["INTEROP_STILL_DISK"]}, swap={"pause": "60s"}, limits={"control_timeout": "60s"}, plugins=plugins,
+            env=os.environ | {"LD_PRELOAD": os.environ["INTEROP_STILL_DISK"]}, swap={"pause": "60s"}, limits={"control_timeout": "60s", "drain_timeout": "120s"}, plugins=plugins,
             listeners=[{"name": "server", "address": founder["address"]}, {"name": "external", "address": "127.0.0.1:0", "protocol": "grpc.external"}],
         ))  # fmt: skip
         with contextlib.closing(Speaker(server.address)) as speaker:

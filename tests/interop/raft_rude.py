@@ -130,7 +130,7 @@ class StillDisk(unittest.TestCase):
         self.enterContext(unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]))
 
     def start(self, servers):
-        self.cluster = self.enterContext(Cluster(self.directory, [Ours] * servers, ours={"io_timeout": "2s"}))
+        self.cluster = self.enterContext(Cluster(self.directory, [Ours] * servers, ours={"io_timeout": "2s", "swap": {"pause": "10s"}}))
         self.cluster.settle()
         return self.cluster.leader()
 
