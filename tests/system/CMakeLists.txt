@@ -184,8 +184,9 @@ if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   switchyard_system_test(shortage LABELS beside)
   set_property(TEST system:shortage APPEND PROPERTY ENVIRONMENT SWITCHYARD_SHORTAGE=$<TARGET_FILE:shortage>)
   switchyard_system_test(packages)
-  set_property(TEST system:packages APPEND PROPERTY ENVIRONMENT SWITCHYARD_BUILD=${PROJECT_BINARY_DIR})
-  set_tests_properties(system:packages PROPERTIES TIMEOUT 3600)
+  switchyard_system_test(under_systemd)
+  set_property(TEST system:packages system:under_systemd APPEND PROPERTY ENVIRONMENT SWITCHYARD_BUILD=${PROJECT_BINARY_DIR})
+  set_tests_properties(system:packages system:under_systemd PROPERTIES TIMEOUT 3600 SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
 endif()
 
 # python3-grpcio is in Debian's python3, whatever other one comes first.
