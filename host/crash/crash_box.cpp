@@ -23,7 +23,8 @@ constexpr int kReaderLimitMs = 500;
 
 std::array<struct sigaction, 65> before; // what the handler gives way to
 std::atomic<int> record{-1};
-std::atomic<pid_t> process{0}; // a child that a plugin forks has the handler too
+std::atomic<pid_t> process{0};         // a child that a plugin forks has the handler too
+std::atomic<const char*> priority{""}; // in front of each line
 std::atomic<bool> reporting{false};
 thread_local constinit bool ending = false;
 
@@ -81,8 +82,8 @@ void report(int signal, bool sent, const ucontext_t& context) noexcept {
   char thread[16] = "";
   ::pthread_getname_np(::pthread_self(), thread, sizeof thread);
   Line line;
-  line << "switchyard: crashed signal=" << static_cast<std::uint64_t>(signal) << " ("
-       << name_of(signal) << ") thread=" << thread;
+  line << priority.load() << "switchyard: crashed signal=" << static_cast<std::uint64_t>(signal)
+       << " (" << name_of(signal) << ") thread=" << thread;
   if (found) {
     line << (place.called ? " in a call of plugin " : " in plugin ") << place.plugin.data()
          << " generation " << place.generation << " at offset ";
@@ -126,7 +127,8 @@ void handle(int signal, siginfo_t* info, void* context) {
 
 } // namespace
 
-bool install_crash_box(const std::string& file) {
+bool install_crash_box(const std::string& file, bool journal) {
+  priority = journal ? "<2>" : "";
   const int made = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   static_cast<void>(::fallocate(made, FALLOC_FL_KEEP_SIZE, 0, kRecordMax)); // the disk may fill
   if (const int old = record.exchange(made); old >= 0) ::close(old);
@@ -149,7 +151,8 @@ void allow_exit() noexcept {
 void make_exit_a_crash() {
   static_cast<void>(std::atexit([] {
     if (::getpid() != process || ending) return;
-    say(Line{} << "switchyard: exit() was called while the server was to go on\n");
+    say(Line{} << priority.load()
+               << "switchyard: exit() was called while the server was to go on\n");
     std::abort();
   }));
 }
