@@ -9,7 +9,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <functional>
 #include <system_error>
+#include <unistd.h>
 
 namespace switchyard::host {
 
@@ -37,6 +39,18 @@ void tell_of_namesake(const std::string& file) {
       "note: %s is looked for in the server's plugin directory; the file here is ./%s\n",
       file.c_str(),
       file.c_str());
+}
+
+/// A clause when the server cannot get at the file `path`, and who has named it can.
+std::string if_hidden(const std::string& path, const std::string& refusal) {
+  const auto says = [&](const char* what) {
+    return refusal.find(path + what) != std::string::npos;
+  };
+  const auto out_of_reach = says(" does not exist") || says(" cannot be read");
+  if (!path.starts_with('/') || !out_of_reach || ::access(path.c_str(), R_OK) != 0) return {};
+  return "; it can be read from here, but a server has its own user, and under systemd sees "
+         "neither "
+         "your /tmp nor home directories: install it in /usr/local/lib";
 }
 
 /// Shows the phases as they pass.
@@ -67,10 +81,11 @@ ExitCode plugin_swap(const Target& target, const SwapOrder& order) {
     return as_json ? kFailed : report(target.output, kFailed, "not now: " + not_now);
   };
   tell_of_namesake(order.library);
+  const auto library = as_the_server_finds_it(order.library);
   json::object request{
       {"command", "plugin.swap"},
       {"name", order.name},
-      {"library", as_the_server_finds_it(order.library)},
+      {"library", library},
       {"dry_run", order.dry_run}};
   if (order.canary != 0) {
     // Another command: a server from before an upgrade would ignore the terms, and flip at once.
@@ -78,7 +93,7 @@ ExitCode plugin_swap(const Target& target, const SwapOrder& order) {
     request["share"] = order.canary;
     request["time_ms"] = order.canary_time.count();
   }
-  return with_lines(target, request, teller(target), show);
+  return with_lines(target, request, teller(target), show, std::bind_front(if_hidden, library));
 }
 
 ExitCode plugin_rollback(const Target& target, const std::string& name, bool only_canary) {

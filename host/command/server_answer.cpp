@@ -103,7 +103,8 @@ ExitCode with_lines(
     const Target& target,
     const boost::json::object& request,
     const std::function<void(const boost::json::object& line)>& told,
-    const Show& show) {
+    const Show& show,
+    const std::function<std::string(const std::string& refusal)>& advise) {
   return carry(
       target,
       request,
@@ -115,8 +116,12 @@ ExitCode with_lines(
               ControlFailure::Kind::Silent,
               "the server at " + socket + " does not answer: nothing was begun"};
         }
-        const bool hears = heard || heard.error().kind == ControlFailure::Kind::Refused;
-        return hears ? follow(socket, what, told, kLongestStep) : std::move(heard);
+        constexpr auto kRefused = ControlFailure::Kind::Refused;
+        if (heard || heard.error().kind == kRefused)
+          heard = follow(socket, what, told, kLongestStep);
+        if (!heard && heard.error().kind == kRefused && advise)
+          heard = ControlFailure{kRefused, heard.error().text + advise(heard.error().text)};
+        return heard;
       },
       show,
       {});

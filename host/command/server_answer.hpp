@@ -28,11 +28,12 @@ namespace switchyard::host {
 
 /// with_answer() for a command whose answer comes in several lines; each but the answer goes to
 /// `told`. There may be ten minutes between two of them: as long as a plugin's limits let a step
-/// take.
+/// take. What `advise` says of a refusal is added to it.
 [[nodiscard]] ExitCode with_lines(
     const Target& target,
     const boost::json::object& request,
     const std::function<void(const boost::json::object& line)>& told,
-    const std::function<ExitCode(const boost::json::object& answer)>& show);
+    const std::function<ExitCode(const boost::json::object& answer)>& show,
+    const std::function<std::string(const std::string& refusal)>& advise = {});
 
 } // namespace switchyard::host
