@@ -44,6 +44,15 @@ const json::array& list(const json::object& object, std::string_view key) {
   return value != nullptr && value->is_array() ? value->get_array() : kNone;
 }
 
+/// field() of a list that may have hundreds of elements.
+std::string first_of(const json::object& object, std::string_view key) {
+  constexpr std::size_t kShown = 3;
+  const auto& all = list(object, key);
+  if (all.size() <= kShown) return text_of(all);
+  return text_of(json::array(all.begin(), all.begin() + kShown)) + " and " +
+         std::to_string(all.size() - kShown) + " more (--json has all)";
+}
+
 std::string uptime(const json::object& status) {
   const auto* value = status.if_contains("uptime_s");
   if (value == nullptr || !value->is_number()) return {};
@@ -339,7 +348,7 @@ std::string plan_text(const json::object& plan) {
     if (!policy.empty() && policy != "rebind") users += " (" + policy + ')';
   }
   add("used by            ", users);
-  add("registered with it ", field(plan, "registrations"));
+  add("registered with it ", first_of(plan, "registrations"));
   add("it registers with  ", field(plan, "registers_with"));
   add("open connections   ", field(plan, "connections"));
   if (const auto* value = plan.if_contains("unload"); value != nullptr && value->is_object()) {

@@ -193,6 +193,9 @@ TEST(PlanText, NamesWhatTheSwapWouldMeet) {
       "old one unmapped   doubtful: it has something thread_local\n"
       "ends before that   4 connections, 1 thread\n"
       "stayed in memory   none\n");
+  EXPECT_THAT(
+      plan_text(object(R"({"registrations": ["a", "b", "c", "d", "e"]})")),
+      testing::HasSubstr("registered with it a, b, c and 2 more (--json has all)\n"));
 }
 
 } // namespace
