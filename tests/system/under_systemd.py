@@ -16,6 +16,7 @@ from server import PLUGINS
 from swap import SWAPPED, VERSIONS
 
 SERVER = ("127.0.0.1", 8300)
+ECHO = 14  # its tag
 PACKAGE = "/packages/switchyard_*.deb"
 
 
@@ -24,7 +25,7 @@ def setUpModule():
     root = RootFileSystem()
     root.shell(f"{INSTALL} systemd {PACKAGE} && dpkg --purge switchyard")  # what it needs stays
     (root.path / "opt/plugins").mkdir()
-    for plugin in (PLUGINS / "echo.so", VERSIONS / "swapped_hang_in_serve.so"):
+    for plugin in (PLUGINS / "echo.so", *(VERSIONS / f"swapped_{version}.so" for version in ("good", "hang_in_serve", "crash_in_serve"))):
         shutil.copy(plugin, root.path / "opt/plugins")
     machine = Process([
         "systemd-nspawn", "--directory", root.path, "--boot", "--private-network", "--register=no", "--keep-unit", "--link-journal=no", "--console=read-only",
@@ -45,18 +46,13 @@ def shown(name):
     return shell(f"systemctl show --value --property {name} switchyard")
 
 
-def switchyard(words):
-    return shell(f"switchyard {words} --config {TOML}")
+def switchyard(words, expected=0):
+    return shell(f"switchyard {words} --config {TOML}", expected)
 
 
 def configure(more):
     with (root.path / TOML[1:]).open("a") as file:
         file.write(more)
-
-
-def says(tag):
-    with wire.dial(SERVER) as connection:
-        wire.call(connection, b"hello", b"hello", bytes([tag]))
 
 
 class Installed(unittest.TestCase):
@@ -70,6 +66,9 @@ class Installed(unittest.TestCase):
 
     def await_line(self, pattern, priority="debug"):
         self.assertTrue(settles(lambda: re.search(pattern, self.journal(priority))), self.journal())
+
+    def await_restart(self):
+        self.assertTrue(settles(lambda: shown("NRestarts") == "1" and shown("ActiveState") == "active"), self.journal())
 
     def stop(self):
         shell("systemctl stop switchyard")
@@ -154,6 +153,7 @@ class Unit(Installed):
                   '[[listener]]\nname = "peers"\naddress = "127.0.0.1:8503"\nprotocol = "grpc.external"\ntls = true\n'
                   '[plugin.peering]\nlibrary = "peering.so"\nconfig = { addresses = ["127.0.0.1:8503"] }\n')  # fmt: skip
         shell("systemctl start switchyard")
+        shell("cd /etc/switchyard && switchyard cert create --dir tls --force && systemctl reload switchyard")
         callers = self.callers()
         for plugin in ("netrpc", "grpc", "raft", "catalog", "peering"):
             switchyard(f"plugin swap {plugin}")
@@ -169,14 +169,30 @@ class Unit(Installed):
         [child] = shell(f"cat /proc/{before}/task/*/children").split()
         shell(f"kill -9 {child}")
         self.await_line("plugin.echo.*signal 9")
-        says(14)
+        with wire.dial(SERVER) as connection:
+            wire.call(connection, b"hello", b"hello", bytes([ECHO]))
         self.assertEqual(shown("MainPID"), before)
         self.stop()  # which signals both
 
-    def test_a_server_that_has_crashed_is_started_again(self):
-        shell("systemctl start switchyard && systemctl kill --signal KILL switchyard")
-        self.assertTrue(settles(lambda: shown("NRestarts") == "1" and shown("ActiveState") == "active"))
-        pings(SERVER)()
+    def test_a_version_that_crashes_is_named_and_the_one_before_started(self):
+        configure('[swap]\nwindow = "1h"\n[plugin.swapped]\nlibrary = "/opt/plugins/swapped_good.so"\n')
+        shell("systemctl start switchyard")
+        switchyard("plugin swap swapped /opt/plugins/swapped_crash_in_serve.so")
+        with wire.dial(SERVER) as connection:
+            wire.send(connection, bytes([SWAPPED]))
+            self.await_line("^switchyard: crashed .* in plugin swapped generation 2 at offset", "crit")
+        self.await_restart()
+        with wire.dial(SERVER) as connection:
+            wire.call(connection, b"", b"good\n", bytes([SWAPPED]))
+
+    def test_a_file_that_the_sandbox_hides_is_said_to_be_so(self):
+        shell("systemctl start switchyard")
+        for directory in ("/tmp", "/root"):
+            shell(f"cp /usr/lib/switchyard/netrpc.so {directory}")
+            self.assertIn("install it in /usr/local/lib", switchyard(f"plugin swap netrpc {directory}/netrpc.so", expected=1))
+        self.assertNotIn("/usr/local/lib", switchyard("plugin swap netrpc /tmp/none.so", expected=1))
+        shell("cp /tmp/netrpc.so /usr/local/lib")
+        switchyard("plugin swap netrpc /usr/local/lib/netrpc.so")
 
     def test_the_watchdog_ends_a_server_with_a_stuck_loop_and_no_other(self):
         configure('[limits]\ncontrol_timeout = "2s"\n[plugin.swapped]\nlibrary = "/opt/plugins/swapped_hang_in_serve.so"\n')
@@ -188,8 +204,8 @@ class Unit(Installed):
         self.assertEqual(shown("NRestarts"), "0")
         with wire.dial(SERVER) as connection:
             wire.send(connection, bytes([SWAPPED]))
-            self.await_line("a call of plugin swapped does not return")
-        self.assertTrue(settles(lambda: shown("NRestarts") == "1" and shown("ActiveState") == "active"))
+            self.await_line("a call of plugin swapped does not return .* is in plugin swapped generation 1 at offset")
+        self.await_restart()
         pings(SERVER)()
 
     def test_nobody_notices_a_restart_on_its_socket(self):
