@@ -16,7 +16,8 @@ void trim_heap();
 /// allocator does so at the end of its heap only. At most once a second. On its loop.
 class MemoryTrim {
 public:
-  explicit MemoryTrim(Loop& loop) : timer_{loop.executor()} {}
+  /// From now on the allocator keeps up to 8 MiB at the end of each heap of the process.
+  explicit MemoryTrim(Loop& loop);
 
   void opened() noexcept { policy_.opened(); }
 

@@ -5,6 +5,7 @@
 #include <host/crash/crash_box.hpp>
 #include <host/crash/signal_stack.hpp>
 #include <host/json/member.hpp>
+#include <host/loop/memory_trim.hpp>
 #include <host/plugin/file_descriptor.hpp>
 #include <host/reload/reloads.hpp>
 #include <host/serve/run.hpp>
@@ -516,6 +517,7 @@ int run(const Config& config, const Complain& complain) {
   }
   const int code = problems.empty() ? EXIT_SUCCESS : EXIT_FAILURE;
   if (problems.empty()) {
+    trim_heap(); // of what only the start has needed
     log.component("listen")->info("ready");
     tell_supervisor("READY=1");
     control->run();

@@ -22,6 +22,17 @@ std::size_t resident() {
   return pages * static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
 }
 
+TEST(MemoryTrim, KeepsThePagesOfMessagesThatComeAndGo) {
+  constexpr std::size_t kInFlight = 16;
+  constexpr std::size_t kSize = 256 << 10;
+  Loop loop{0, 0us};
+  const MemoryTrim memory{loop};
+  std::vector<std::vector<char>> messages(kInFlight, std::vector<char>(kSize, 'x'));
+  const auto before = resident();
+  messages.clear();
+  EXPECT_GT(resident(), before - kInFlight * kSize / 2);
+}
+
 TEST(MemoryTrim, GivesBackWhatLiesBetweenMemoryInUse) {
   constexpr std::size_t kPieces = 1'000;
   constexpr std::size_t kSize = 16'000;
