@@ -82,9 +82,7 @@ class Process:
         return pathlib.Path(f"/proc/{self.pid}/{name}").read_text()
 
     def cpu(self):
-        """Seconds of processor time, all threads, user and system."""
-        fields = self.proc("stat").rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / TICK
+        return processor_time(self.pid)
 
     def scheduled(self):
         """The same to the nanosecond, of the threads that run now."""
@@ -128,6 +126,12 @@ class Process:
         with contextlib.suppress(ProcessLookupError):
             self.child.kill()
         self.wait()
+
+
+def processor_time(pid):
+    """Seconds, of all threads, user and system."""
+    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    return (int(fields[11]) + int(fields[12])) / TICK
 
 
 def freeze(pid):
