@@ -218,6 +218,7 @@ class Swap(unittest.TestCase):
             command("plugin", "swap", "raft_kv", "--socket", node.server.socket)
             sent = talks_on.calls
             until(lambda: talks_on.errors or talks_on.calls > sent + 10, "it has talked on")
+            talks_on.end()  # or Linux may never probe a window that is smaller than a segment
             with client.makefile() as answers:
                 self.assertEqual([line[:2] for line in answers], ["ok"] * 300)
 
