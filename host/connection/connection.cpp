@@ -33,10 +33,6 @@ void set_low_water(int socket, int bytes) {
   ::setsockopt(socket, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof bytes);
 }
 
-sy_status from_errno() {
-  return errno == EAGAIN || errno == EWOULDBLOCK ? SY_AGAIN : SY_CLOSED;
-}
-
 void format_address(const sockaddr_storage& address, char (&text)[64]) {
   char host[INET6_ADDRSTRLEN] = "";
   if (address.ss_family == AF_INET) {
@@ -65,6 +61,7 @@ struct Connection::Write {
   std::size_t count; // 0 in all: wait_writable
   std::size_t transferred;
   bool cancelled;
+  bool last = false; // shutdown_write() waits for it
 };
 
 boost::system::result<Connection*>
@@ -97,7 +94,9 @@ sy_status Connection::try_read(void* buffer, std::size_t capacity, std::size_t& 
   if (tls_ == nullptr) {
     const auto count = ::recv(descriptor_.native_handle(), buffer, capacity, MSG_DONTWAIT);
     if (count < 0) return from_errno();
-    if (count == 0 && broke_elsewhere()) return SY_CLOSED;
+    if (count == 0 && input_ == Input::Open)
+      input_ = broke_elsewhere() ? Input::Broken : Input::Ended;
+    if (count == 0 && input_ == Input::Broken) return SY_CLOSED;
     transferred = static_cast<std::size_t>(count);
     if (transferred < capacity) emptied();
     return SY_OK;
@@ -113,6 +112,14 @@ sy_status Connection::try_read(void* buffer, std::size_t capacity, std::size_t& 
   case TlsSession::Step::WantWrite: tls_read_wants_write_ = true; return SY_AGAIN;
   case TlsSession::Step::Failed: break;
   }
+  return SY_CLOSED;
+}
+
+// The kernel tells of a reset once, to a read or to a write, and of an orderly end from then on.
+// EPIPE is what it says when that had come before.
+sy_status Connection::from_errno() {
+  if (errno == EAGAIN || errno == EWOULDBLOCK) return SY_AGAIN;
+  if (errno != EPIPE && input_ == Input::Open) input_ = Input::Broken;
   return SY_CLOSED;
 }
 
@@ -322,17 +329,22 @@ void Connection::writable() {
 
 void Connection::finish_write(sy_status status, std::size_t transferred) {
   const auto write = std::exchange(write_, nullptr);
+  if (write->last) static_cast<void>(say_end());
   const char* const function = place_ ? "the end of a write" : "";
   call_plugin(function, plugin_of(place_), write->done, write->context, status, transferred);
 }
 
 sy_status Connection::shutdown_write() {
   // A second SSL_shutdown() reads, and fails at what the peer still has to say.
-  return std::exchange(write_shut_, true) ? SY_OK : say_end();
+  if (std::exchange(write_shut_, true)) return SY_OK;
+  if (write_ == nullptr) return say_end();
+  write_->last = true;
+  return SY_OK;
 }
 
 sy_status Connection::say_end() {
-  if (tls_ == nullptr || tls_->say_goodbye())
+  // No close_notify can follow half a record: OpenSSL would fail, and want to write for ever.
+  if (tls_ == nullptr || tls_retry_size_ != 0 || tls_->say_goodbye())
     return ::shutdown(socket(), SHUT_WR) == 0 ? SY_OK : SY_CLOSED;
   descriptor_.async_wait(Descriptor::wait_write, [self = Ptr{this}](boost::system::error_code) {
     if (!self->closed_) self->say_end();

@@ -182,6 +182,9 @@ private:
   using Descriptor = boost::asio::posix::basic_stream_descriptor<Loop::Executor>;
   struct Write;
 
+  /// What a socket that has no more bytes means.
+  enum class Input : std::uint8_t { Open, Ended, Broken };
+
   friend void intrusive_ptr_add_ref(Connection* connection) noexcept { ++connection->references_; }
 
   friend void intrusive_ptr_release(Connection* connection) noexcept {
@@ -190,6 +193,7 @@ private:
 
   Connection(ConnectionOwner& owner, ConnectionLimit::Slot slot, std::uint64_t id);
 
+  sy_status from_errno();
   sy_status say_end();
   void end(CloseReason reason);
   [[nodiscard]] bool broke_elsewhere();
@@ -219,9 +223,10 @@ private:
   bool within_process_ = false;
   bool dialled_ = false;
   bool write_shut_ = false;
-  std::uint8_t emptied_ = 0;         // reads that took all there was, since the last wait
-  std::uint32_t tls_retry_size_ = 0; // what OpenSSL must be offered again
+  Input input_ = Input::Open;
+  std::uint8_t emptied_ = 0; // reads that took all there was, since the last wait
   std::int16_t tag_ = -1;
+  std::uint32_t tls_retry_size_ = 0; // what OpenSSL must be offered again
   const std::uint64_t id_;
   std::unique_ptr<TlsSession> tls_;
   ConnectionLimit::Slot slot_;

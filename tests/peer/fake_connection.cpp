@@ -62,7 +62,10 @@ write(sy_connection* c, const sy_bytes* slices, std::size_t count, sy_io_done do
 }
 
 sy_status shutdown_write(sy_connection* c) {
-  return ::shutdown(from(c).socket, SHUT_WR) == 0 ? SY_OK : SY_CLOSED;
+  auto& fake = from(c);
+  if (!fake.write) return ::shutdown(fake.socket, SHUT_WR) == 0 ? SY_OK : SY_CLOSED;
+  fake.write->last = true;
+  return SY_OK;
 }
 
 void cancel(sy_connection* c) {

@@ -30,6 +30,7 @@ struct FakeConnection : sy_connection {
     std::size_t written;
     sy_io_done done;
     void* context;
+    bool last = false; ///< shutdown_write waits for it
   };
 
   FakeLoop* loop;

@@ -155,6 +155,7 @@ void FakeLoop::complete(std::uint64_t id, short events) {
   const auto done = write.done;
   auto* context = write.context;
   const auto written = write.written;
+  if (write.last) ::shutdown(connection->socket, SHUT_WR);
   connection->write.reset();
   done(context, status, written);
 }

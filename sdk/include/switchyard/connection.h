@@ -90,7 +90,8 @@ typedef struct sy_connection_api {
       sy_io_done done,
       void* context);
 
-  /* Half-closes: the peer reads to the end, this side can still read. After it no write. */
+  /* Half-closes: the peer reads to the end, this side can still read. After it no write; one that
+   * is in flight ends first. If bytes were left of the last, a peer under TLS sees a break. */
   sy_status (*shutdown_write)(sy_connection* connection);
 
   /* Makes operations in flight finish with SY_CANCELLED. Without one, does nothing. */

@@ -62,6 +62,12 @@ struct ConnectionTest : testing::Test {
     return fixture.run(std::move(task));
   }
 
+  sy_status read_a_byte() {
+    char byte = 0;
+    std::size_t transferred = 0;
+    return run([&] { return connection->try_read(&byte, 1, transferred); });
+  }
+
   void hang_up() { ::close(std::exchange(peer, -1)); }
 
   SocketPair pair;
@@ -177,21 +183,40 @@ TEST_F(ConnectionTest, ReadsZeroBytesAfterTheHalfClose) {
   EXPECT_EQ(ended.wait(), (Answer{SY_OK, 0}));
 }
 
-TEST_F(ConnectionTest, TellsAGoodbyeFromABreakOfTlsElsewhere) {
-  const auto read = [&] {
-    sy_status status = SY_INVALID;
-    run([&] {
-      char byte = 0;
-      std::size_t transferred = 0;
-      status = connection->try_read(&byte, 1, transferred);
-    });
-    return status;
-  };
+TEST_F(ConnectionTest, KeepsAGoodbyeOfTlsElsewhere) {
   run([&] { connection->secured_elsewhere({}); });
   ::shutdown(peer, SHUT_WR);
-  EXPECT_EQ(read(), SY_OK);
+  EXPECT_EQ(read_a_byte(), SY_OK);
   ::shutdown(peer, SHUT_RDWR);
-  EXPECT_EQ(read(), SY_CLOSED);
+  EXPECT_EQ(read_a_byte(), SY_OK);
+}
+
+TEST_F(ConnectionTest, TellsABreakOfTlsElsewhere) {
+  run([&] { connection->secured_elsewhere({}); });
+  ::shutdown(peer, SHUT_RDWR);
+  EXPECT_EQ(read_a_byte(), SY_CLOSED);
+}
+
+TEST_F(ConnectionTest, NeverMakesAnOrderlyEndOfAReset) {
+  std::size_t transferred = 0;
+  const sy_bytes slice{"x", 1};
+  EXPECT_EQ(run([&] { return connection->try_write(&slice, 1, transferred); }), SY_OK);
+  hang_up(); // with that unread
+  EXPECT_EQ(read_a_byte(), SY_CLOSED);
+  EXPECT_EQ(read_a_byte(), SY_CLOSED);
+}
+
+TEST_F(ConnectionTest, HalfClosesBehindAWriteInFlight) {
+  const sy_bytes slice{"last", 4};
+  Ended ended;
+  run([&] {
+    EXPECT_EQ(connection->write(&slice, 1, &Ended::done, &ended), SY_OK);
+    EXPECT_EQ(connection->shutdown_write(), SY_OK);
+  });
+  EXPECT_EQ(ended.wait(), (Answer{SY_OK, slice.size}));
+  std::array<char, 8> buffer{};
+  EXPECT_EQ(::recv(peer, buffer.data(), buffer.size(), MSG_DONTWAIT), 4);
+  EXPECT_EQ(::recv(peer, buffer.data(), buffer.size(), MSG_DONTWAIT), 0);
 }
 
 TEST_F(ConnectionTest, HasOneReadInFlight) {
@@ -229,6 +254,7 @@ TEST_F(ConnectionTest, SaysClosedWhenThePeerIsGone) {
   std::size_t transferred = 0;
   const sy_bytes slice{"x", 1};
   EXPECT_EQ(run([&] { return connection->try_write(&slice, 1, transferred); }), SY_CLOSED);
+  EXPECT_EQ(read_a_byte(), SY_OK); // it had said all
 }
 
 TEST_F(ConnectionTest, DropsOperationsInFlightWhenClosed) {

@@ -134,6 +134,23 @@ TEST_F(TlsConnectionTest, SaysGoodbyeBehindWhatFillsTheSocket) {
   EXPECT_EQ(reader.got.size(), text.size());
 }
 
+TEST_F(TlsConnectionTest, ReadsOnAfterAHalfCloseBehindARefusedWrite) {
+  const std::string text(50'000, 'x');
+  Reader reader{client, SIZE_MAX};
+  fixture.run([&] {
+    const sy_bytes slice{text.data(), text.size()};
+    std::size_t written = 0;
+    while (server->try_write(&slice, 1, written) == SY_OK) {
+    }
+    EXPECT_EQ(server->shutdown_write(), SY_OK);
+    const sy_bytes late{"late", 4};
+    EXPECT_EQ(client->try_write(&late, 1, written), SY_OK);
+    reader.go();
+  });
+  EXPECT_EQ(reader.ended.get_future().get(), SY_CLOSED); // something is missing
+  EXPECT_EQ(fixture.run([&] { return read_at_server(); }), Read(SY_OK, "late"));
+}
+
 TEST_F(TlsConnectionTest, LosesNothingByASecondHalfClose) {
   Reader reader{server, 4};
   fixture.run([&] {
