@@ -232,6 +232,8 @@ net::awaitable<sy_status> establish(Dial& dial) {
   // OpenSSL would take every name below it. Source: X509_check_host(3).
   if (dial.server_name.starts_with('.'))
     co_return dial.fail(SY_INVALID, "the server name " + dial.server_name + " begins with a dot");
+  if (dial.server_name.find('\0') != std::string::npos) // and would verify what is before it
+    co_return dial.fail(SY_INVALID, "the server name has a NUL in it");
   auto status = co_await resolve_and_connect(dial);
   if (status == SY_OK && (dial.tls == SY_DIAL_TLS || dial.tls == SY_DIAL_INSECURE))
     status = send_tag(dial, dial.tls == SY_DIAL_TLS ? sniff::kTlsTag : sniff::kTlsInsecureTag);

@@ -324,6 +324,11 @@ TEST_F(Dial, TakesNoDomainForAServerName) {
   EXPECT_EQ(text, "the server name .consul begins with a dot");
 }
 
+TEST_F(Dial, TakesNoServerNameThatWouldBeVerifiedInPart) {
+  EXPECT_EQ(dial(SY_DIAL_TLS, "127.0.0.1:1", std::string{"\0server", 7}), SY_INVALID);
+  EXPECT_EQ(text, "the server name has a NUL in it");
+}
+
 TEST_F(Dial, GivesUpOnAPeerThatDoesNotAnswerTls) {
   const Peer peer;
   timeout = kInItsPhase;
