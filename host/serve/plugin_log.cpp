@@ -69,7 +69,8 @@ public:
     auto& samplers = samplers_of(plugin);
     const auto now = now_();
     const auto suppressed = samplers.suppressed(now);
-    const auto admitted = (author == Author::Host ? samplers.host : samplers.own).admit(kind, now);
+    auto& own = level == SY_LOG_ERROR ? samplers.own_errors : samplers.own;
+    const auto admitted = (author == Author::Host ? samplers.host : own).admit(kind, now);
     lock.unlock();
     tell(plugin, suppressed);
     if (admitted) logger(plugin)->log(severity, "{}", line);
@@ -82,14 +83,16 @@ public:
   }
 
 private:
-  /// Of one plugin: none is silenced by another, and the host by none.
+  /// Of one plugin: none is silenced by another, the host by none, and no error by its chatter.
   struct Samplers {
     Sampler host{kLinesPerSecond, kPhrasesMax};
     Sampler own{kLinesPerSecond, kPhrasesMax};
+    Sampler own_errors{kLinesPerSecond, kPhrasesMax};
 
     std::vector<Sampler::Suppressed> suppressed(Sampler::Clock::time_point now) {
-      auto all = own.suppressed(now);
-      std::ranges::move(host.suppressed(now), std::back_inserter(all));
+      std::vector<Sampler::Suppressed> all;
+      for (auto* each : {&own_errors, &own, &host})
+        std::ranges::move(each->suppressed(now), std::back_inserter(all));
       return all;
     }
   };

@@ -24,6 +24,9 @@ public:
       sampled_.write(plugin, level, phrase + " conn=" + std::to_string(++number_) + " reason=x y");
   }
 
+  /// One that the plugin says itself.
+  void say(sy_log_level level, const std::string& line) { sampled_.write_own("echo", level, line); }
+
   void end() { sampled_ = {}; }
 
   /// The lines since the last look, from their level on, without what stands behind " conn=".
@@ -93,6 +96,15 @@ TEST(PluginLog, BoundsAPluginWithoutPhrases) {
   EXPECT_EQ(writer.lines().size(), 15U + 10U);
   writer.write("other", SY_LOG_ERROR, "cannot adopt", 1);
   EXPECT_THAT(writer.lines(), ElementsAre("error   plugin.other: cannot adopt"));
+}
+
+TEST(PluginLog, LosesNoErrorBehindManyOtherPhrases) {
+  Writer writer;
+  for (int i = 0; i < 100; ++i)
+    writer.say(SY_LOG_INFO, "step " + std::to_string(i));
+  static_cast<void>(writer.lines());
+  writer.say(SY_LOG_ERROR, "cannot adopt");
+  EXPECT_THAT(writer.lines(), ElementsAre("error   plugin.echo: cannot adopt"));
 }
 
 TEST(PluginLog, TellsAtItsEndWhatItHeldBack) {
