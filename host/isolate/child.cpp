@@ -18,8 +18,8 @@
 #include <spdlog/spdlog.h>
 #include <sys/prctl.h>
 
-#include <atomic>
 #include <chrono>
+#include <cmath>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -30,6 +30,7 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <poll.h>
 #include <stdexcept>
@@ -46,6 +47,9 @@ using Clock = std::chrono::steady_clock;
 
 /// How often the host is told what metrics stand at.
 constexpr std::chrono::milliseconds kMetricsInterval{500};
+
+/// Error lines that wait for room in the channel, which lesser ones have filled.
+constexpr std::size_t kErrorsKeptMax = 16;
 
 /// For what a stopped plugin may leave for a moment: a last post on its way back.
 constexpr std::chrono::seconds kLeftoversLimit{1};
@@ -99,6 +103,7 @@ public:
       const auto* told = std::get_if<Call>(&call.message);
       if (told == nullptr) leave(EXIT_FAILURE);
       const auto outcome = carry_out(*told);
+      tell_log_left();
       tell_metrics(); // those of init() before the generation that it follows takes them along
       tell(outcome);
       if (told->function == Function::Stop) return;
@@ -113,13 +118,16 @@ private:
       if (received.heard == Channel::Heard::Whole) return received;
       if (received.heard != Channel::Heard::Nothing) leave(EXIT_FAILURE); // the host has gone
       pollfd readable{control_.descriptor(), POLLIN, 0};
-      if (::poll(&readable, 1, static_cast<int>(kMetricsInterval.count())) == 0) tell_metrics();
+      if (::poll(&readable, 1, static_cast<int>(kMetricsInterval.count())) != 0) continue;
+      tell_log_left();
+      tell_metrics();
     }
   }
 
   /// What has changed since the host was told. There may be no next time: this waits.
   void tell_metrics() {
     for (auto& sample : services_.metrics.samples(request_.plugin.name)) {
+      if (!std::isfinite(sample.value)) continue; // a sum that has overflowed
       const auto known = told_.find(sample.name);
       if (known != told_.end() && known->second == sample.value) continue;
       tell(Counted{sample.counter, sample.value, sample.name, std::move(sample.help)});
@@ -134,13 +142,26 @@ private:
     }
   }
 
-  /// On any thread, none of which waits: what the host does not take in time is counted.
+  /// On any thread, none of which waits for the host: what that does not take in time is counted.
   void write_log(sy_log_level level, std::string_view line) {
-    if (const auto lost = lost_lines_.exchange(0); lost != 0) {
-      const LogLine told{SY_LOG_WARN, std::to_string(lost) + " lines of its log were lost"};
-      if (control_.send(told) != Channel::Sent::Whole) lost_lines_ += lost;
+    LogLine said{level, std::string{line}};
+    if (control_.send(said) == Channel::Sent::Whole) return;
+    const std::lock_guard lock{log_mutex_};
+    if (level == SY_LOG_ERROR && errors_kept_.size() < kErrorsKeptMax) {
+      errors_kept_.push_back(std::move(said));
+    } else {
+      ++lost_lines_;
     }
-    if (control_.send(LogLine{level, std::string{line}}) != Channel::Sent::Whole) ++lost_lines_;
+  }
+
+  void tell_log_left() {
+    std::unique_lock lock{log_mutex_};
+    auto lines = std::exchange(errors_kept_, {});
+    if (const auto lost = std::exchange(lost_lines_, 0); lost != 0)
+      lines.push_back({SY_LOG_WARN, "lines of its log were lost count=" + std::to_string(lost)});
+    lock.unlock();
+    for (const auto& line : lines)
+      tell(line);
   }
 
   void open_lanes() {
@@ -306,7 +327,9 @@ private:
 
   IsolatedRequest request_;
   const Channel control_;
-  std::atomic<std::uint64_t> lost_lines_{0};
+  std::mutex log_mutex_; ///< for the next two
+  std::vector<LogLine> errors_kept_;
+  std::uint64_t lost_lines_ = 0;
   std::map<std::string, double> told_; ///< of each metric
   Clock::time_point turns_due_;        ///< of the loops, as health() has asked for them
   Log log_{spdlog::level::warn, LogFormat::Plain};

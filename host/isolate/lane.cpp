@@ -16,6 +16,9 @@ namespace {
 /// was written before.
 constexpr std::uint64_t kLinger = 60'000'000'000;
 
+/// The same when the plugin has closed it to be rid of a client that is too slow.
+constexpr std::uint64_t kShortLinger = 1'000'000'000;
+
 /// Before that the host sets no limit to what a plugin serves.
 constexpr std::uint64_t kNoLimit = INT64_MAX / 2;
 
@@ -253,7 +256,8 @@ void Lane::ended(const PassedEnded& ended) {
     const auto reason = failed                                 ? CloseReason::Internal
                         : ended.reason > CloseReason::Internal ? CloseReason::Limit
                                                                : ended.reason;
-    return sy_pump_leave(carried->second->pump, static_cast<sy_close_reason>(reason), kLinger);
+    const auto linger = reason == CloseReason::TimedOut ? kShortLinger : kLinger;
+    return sy_pump_leave(carried->second->pump, static_cast<sy_close_reason>(reason), linger);
   }
   if (failed) count_error(services_, ended.id);
   owner_.ended_elsewhere(ended.id, ended.reason);

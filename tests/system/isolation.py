@@ -177,6 +177,15 @@ class Serving(unittest.TestCase):
             self.assertTrue(settles(lambda: min(counted()) == max(counted()) >= 3), set(counted()))  # trial connections count, too
             self.assertEqual(len(counted()), 1000)
 
+    def test_a_sum_that_overflows_ends_no_process(self):
+        with Server(plugins={"swapped": {"library": VERSIONS / "swapped_overflows.so", "isolation": "process"}}) as server:
+            with wire.dial(server.address) as connection:
+                wire.call(connection, b"", b"overflows\n", bytes([SWAPPED]))
+
+    def test_no_error_is_lost_among_lesser_lines(self):
+        with Server(plugins={"swapped": {"library": VERSIONS / "swapped_logs_much.so", "isolation": "process"}}) as server:
+            self.assertEqual([at for at in range(10) if f"buried {at}" not in server.log], [])
+
     def test_what_was_counted_in_the_server_goes_on_over_there(self):
         with Server(plugins={"echo": {"library": "echo.so"}}) as server:
             echo(server.address, STREAM)
@@ -326,6 +335,16 @@ class Ends(unittest.TestCase):
                             connection.sendall(LARGE)
                     command("plugin", "swap", "echo", "--socket", server.socket)
                     self.assertTrue(settles(lambda: len(plugin(server)["generations"]) == 1))
+
+    def test_a_client_under_tls_that_the_plugin_has_given_up_on_does_not_stay(self):
+        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
+            authority = Authority(pathlib.Path(scratch) / "ca")
+            certificate, key = authority.issue("server")
+            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
+            with Server(tls=tls, plugins={"swapped": {"library": VERSIONS / "swapped_gives_up.so", "isolation": "process"}}) as server:
+                with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
+                    wire.send(connection, bytes([SWAPPED]))
+                    self.assertTrue(settles(lambda: server.status()["connections"]["closed"]["timed_out"] == 1, limit=45))  # a minute otherwise
 
     def test_one_that_a_debugger_holds_is_not_waited_for(self):
         with Server(plugins=ECHO, limits=PATIENT) as server:

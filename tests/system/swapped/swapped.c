@@ -99,6 +99,31 @@ static const sy_metrics* metrics;
 static sy_metric* counters[kCounters];
 #endif
 
+#if defined(LOGS_MUCH)
+/* Error number `at` behind more than any channel holds. */
+static void bury_error(const sy_host* host, int at) {
+  char line[32];
+  for (int times = 0; times < 5000; ++times)
+    host->log(host, SY_LOG_WARN, (sy_string){"noise", 5});
+  host->log(
+      host, SY_LOG_ERROR, (sy_string){line, (size_t)snprintf(line, sizeof line, "buried %d", at)});
+}
+#endif
+
+#if defined(GIVES_UP)
+/* Writes until the peer has taken nothing for a while. */
+static sy_status give_up_on(sy_connection* connection) {
+  static const char zeros[16384] = {0};
+  const sy_bytes bytes = {zeros, sizeof zeros};
+  size_t written = 0;
+  for (int refusals = 0; refusals < 50; (void)poll(NULL, 0, refusals == 0 ? 0 : 10))
+    refusals =
+        connection->api->try_write(connection, &bytes, 1, &written) == SY_OK ? 0 : refusals + 1;
+  connection->api->close(connection, SY_CLOSE_TIMED_OUT);
+  return SY_OK;
+}
+#endif
+
 static sy_status init(const sy_host* host, sy_string config, sy_instance** made, sy_error* error) {
   (void)host, (void)config;
   take_its_time();
@@ -116,6 +141,16 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
     fputs("waiting\n", stderr);
 #elif defined(NAMED)
   if (install_name(host, error) != SY_OK) return SY_INVALID;
+#elif defined(LOGS_MUCH)
+  for (int at = 0; at < 10; ++at)
+    bury_error(host, at);
+#elif defined(OVERFLOWS)
+  const sy_metrics* const metrics = host->service(host, SY_METRICS);
+  const sy_string name = {"sum", 3};
+  sy_metric* sum = NULL;
+  if (metrics->gauge(host, name, name, &sum) != SY_OK) return SY_INVALID;
+  metrics->add(sum, 1e308);
+  metrics->add(sum, 1e308);
 #elif defined(COUNTS_MUCH)
   metrics = host->service(host, SY_METRICS);
   for (int at = 0; at < kCounters; ++at) {
@@ -275,6 +310,8 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #endif
 #if defined(REFUSE_CONNECTIONS)
   return SY_LIMIT;
+#elif defined(GIVES_UP)
+  return give_up_on(connection);
 #elif defined(FAILS_LATE)
   (void)connection->api->try_write(connection, &says, 1, &written);
   return connection->api->wait_readable(connection, fail_now, connection);
