@@ -193,6 +193,7 @@ private:
     const Range dynamic{found->p_offset, found->p_filesz};
 
     std::vector<std::uint64_t> needed;
+    std::vector<std::uint64_t> searched;
     std::uint64_t strings = 0;
     std::uint64_t strings_size = 0;
     for (std::size_t at = 0; at < dynamic.size / sizeof(Elf64_Dyn); ++at) {
@@ -203,6 +204,8 @@ private:
       case DT_AUXILIARY: // the loader maps filters as well
       case DT_FILTER:
       case DT_NEEDED: needed.push_back(value); break;
+      case DT_RPATH:
+      case DT_RUNPATH: searched.push_back(value); break;
       case DT_STRTAB: strings = value; break;
       case DT_STRSZ: strings_size = value; break;
       case DT_SYMTAB: symbols_ = value; break;
@@ -216,6 +219,8 @@ private:
     strings_ = text({table->offset, strings_size});
     for (const auto name : needed)
       file_.needed.push_back(string_at(name));
+    for (const auto directories : searched)
+      file_.searched.push_back(string_at(directories));
   }
 
   /// The loader finds symbols by hash; how many there are stands in the section table only.

@@ -35,6 +35,7 @@ struct ElfFile {
   std::vector<std::string_view> unique;    ///< those of them with STB_GNU_UNIQUE
   std::vector<std::string_view> imported;  ///< dynamic symbols it takes from others
   std::vector<std::string_view> needed;    ///< DT_NEEDED, DT_FILTER, DT_AUXILIARY
+  std::vector<std::string_view> searched;  ///< DT_RPATH, DT_RUNPATH: directories, by colons
   bool no_delete = false;                  ///< DF_1_NODELETE
   bool static_tls = false;                 ///< DF_STATIC_TLS
 };

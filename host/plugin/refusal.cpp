@@ -128,6 +128,11 @@ constexpr std::array kSentences{
         "{} needs {}, which is not one of the libraries that the host shares with plugins: link it "
         "statically, or run the plugin with isolation = \"process\""},
     Sentence{
+        LibraryBeside,
+        "{} looks for {} by $ORIGIN, but what is loaded is a copy in another directory: link it "
+        "statically, or take $ORIGIN out of the RUNPATH and run the plugin with isolation = "
+        "\"process\""},
+    Sentence{
         IsolatedRequires,
         "requires {} of another plugin, which cannot be reached from a process of its own: take "
         "isolation = \"process\" at {} away"},

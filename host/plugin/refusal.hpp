@@ -51,6 +51,7 @@ enum class RefusalCode : std::uint8_t {
   StaticTls,
   FullProtobuf,
   PrivateLibrary,
+  LibraryBeside,
   IsolatedRequires,
   IsolatedProvides,
   IsolatedExclusive,

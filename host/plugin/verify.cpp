@@ -85,6 +85,21 @@ constexpr bool adds_descriptors(std::string_view name) noexcept {
   return name.starts_with("_ZN6google8protobuf8internal20AddDescriptorsRunner");
 }
 
+/// Source: ld.so(8), "Dynamic string tokens".
+bool begins_at_origin(std::string_view path) noexcept {
+  return path.find("$ORIGIN") != path.npos || path.find("${ORIGIN}") != path.npos;
+}
+
+/// A library that the loader would look for from where the copy is: not where the author has meant,
+/// and above it may be /tmp. Those of the platform are loaded before.
+std::optional<std::string_view> sought_beside(const ElfFile& file) {
+  const auto any = std::ranges::any_of(file.searched, begins_at_origin);
+  for (const auto library : file.needed) {
+    if (!is_platform_library(library) && (any || begins_at_origin(library))) return library;
+  }
+  return std::nullopt;
+}
+
 /// What would keep the file from being loaded alone or unloaded again.
 std::optional<Refusal> hazard(const ElfFile& file, std::string_view plugin, std::string_view path) {
   if (!file.unique.empty()) return refuse(UniqueSymbols, plugin, {path, listed(file.unique)});
@@ -142,6 +157,8 @@ OrRefusal<VerifiedPlugin> verify_plugin(
   }
   if (std::ranges::none_of(file->exported, is_descriptor))
     return refuse(SymbolMissing, plugin, {path});
+  if (const auto library = sought_beside(*file))
+    return refuse(LibraryBeside, plugin, {path, *library});
   if (isolation == Isolation::None) {
     if (auto refusal = hazard(*file, plugin, path)) return *std::move(refusal);
   }

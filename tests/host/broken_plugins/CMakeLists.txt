@@ -43,6 +43,7 @@ protobuf_generate(TARGET fixture_full_protobuf PROTOS ${CMAKE_CURRENT_BINARY_DIR
   IMPORT_DIRS ${CMAKE_CURRENT_BINARY_DIR} APPEND_PATH)
 target_link_libraries(fixture_full_protobuf PRIVATE protobuf::libprotobuf)
 fixture(private_library)
+fixture(library_beside)
 fixture(missing_library MISSING_LIBRARY)
 fixture(newer_glibc MISSING_LIBRARY)
 fixture(brings_platform MISSING_LIBRARY)
@@ -150,8 +151,11 @@ target_link_options(fixture_later PRIVATE -Wl,--version-script=${folder}/later.v
 target_link_libraries(fixture_newer_glibc PRIVATE fixture_later)
 set_target_properties(fixture_missing_library fixture_newer_glibc PROPERTIES SKIP_BUILD_RPATH ON)
 fixture_library(fixture_own of_its_own)
-target_link_options(fixture_private_library PRIVATE -Wl,--no-as-needed)
-target_link_libraries(fixture_private_library PRIVATE fixture_own)
+foreach(target fixture_private_library fixture_library_beside)
+  target_link_options(${target} PRIVATE -Wl,--no-as-needed)
+  target_link_libraries(${target} PRIVATE fixture_own)
+endforeach()
+set_target_properties(fixture_library_beside fixture_needs_platform PROPERTIES BUILD_RPATH "$ORIGIN/../lib")
 
 switchyard_test(broken_plugins_test
   SOURCES broken_plugins_test.cpp probe_main.cpp

@@ -42,8 +42,10 @@ TEST(Verify, AProcessOfItsOwnTakesWhatCouldNotBeUnloaded) {
     for (const auto& library : verified->platform)
       EXPECT_TRUE(is_platform_library(library)) << library;
   }
-  const auto bytes = read_file(fixture("other_symbol"));
-  EXPECT_FALSE(verify_plugin("other_symbol", "x", as_span(bytes), Isolation::Process));
+  for (const auto* name : {"other_symbol", "library_beside"}) {
+    const auto bytes = read_file(fixture(name));
+    EXPECT_FALSE(verify_plugin(name, name, as_span(bytes), Isolation::Process)) << name;
+  }
 }
 
 TEST(Verify, KnowsThePlatformLibraries) {
