@@ -69,7 +69,7 @@ constexpr std::array kSentences{
     Sentence{
         SignatureMissing,
         "{} is not signed, and host.trusted_keys asks for that: put its signature at {}.sig"},
-    Sentence{SignatureMalformed, "{}.sig is no Ed25519 signature: it has {} bytes and not {}"},
+    Sentence{SignatureMalformed, "{}.sig is no Ed25519 signature: that has {} bytes, and this {}"},
     Sentence{
         SignatureWrong,
         "{} is not what any key of host.trusted_keys has signed: it has changed since, or another "

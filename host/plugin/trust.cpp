@@ -30,15 +30,17 @@ using Key = std::unique_ptr<EVP_PKEY, Free>;
 using Context = std::unique_ptr<EVP_MD_CTX, Free>;
 
 /// Nobody is there to type a password.
-int no_password(char*, int, int, void*) {
+int no_password(char*, int, int, void* asked) {
+  *static_cast<bool*>(asked) = true;
   return -1;
 }
 
 using ReadPem = EVP_PKEY* (*)(std::FILE*, EVP_PKEY**, pem_password_cb*, void*);
 
-/// Does not wait for somebody to write into a pipe; who can write a public key decides what runs.
-boost::system::result<Key, std::string>
-read_key(const std::string& path, ReadPem read, const char* kind) {
+/// All of the file, one at least. Does not wait for somebody to write into a pipe; who can write a
+/// public key decides what runs.
+boost::system::result<std::vector<Key>, std::string>
+read_keys(const std::string& path, ReadPem read, const char* kind) {
   const int opened = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
   if (opened < 0) return error_text(errno);
   const std::unique_ptr<std::FILE, Free> file{::fdopen(opened, "r")};
@@ -51,11 +53,18 @@ read_key(const std::string& path, ReadPem read, const char* kind) {
     return "it belongs to user " + std::to_string(found.st_uid);
   if ((found.st_mode & (S_IWGRP | S_IWOTH)) != 0)
     return std::string{"others than its owner can write it: chmod go-w"};
-  Key key{read(file.get(), nullptr, &no_password, nullptr)};
+  std::vector<Key> keys;
+  bool encrypted = false;
+  while (Key key{read(file.get(), nullptr, &no_password, &encrypted)})
+    keys.push_back(std::move(key));
   ERR_clear_error();
-  if (!key) return std::string{"it holds no "} + kind + " key in PEM";
-  if (EVP_PKEY_get_id(key.get()) != EVP_PKEY_ED25519) return std::string{"it is no Ed25519 key"};
-  return key;
+  if (keys.empty() && encrypted)
+    return std::string{"it is encrypted, and only \"openssl pkeyutl\" asks for a password"};
+  if (keys.empty()) return std::string{"it holds no "} + kind + " key in PEM";
+  for (const auto& key : keys) {
+    if (EVP_PKEY_get_id(key.get()) != EVP_PKEY_ED25519) return std::string{"it is no Ed25519 key"};
+  }
+  return keys;
 }
 
 const unsigned char* bytes_of(const void* data) {
@@ -87,16 +96,16 @@ judge_trust(std::string_view plugin, const TrustEvidence& evidence, const TrustT
   if (evidence.signature.empty())
     return refuse(SignatureMissing, plugin, {evidence.path, evidence.path});
   if (evidence.signature.size() != kSignatureSize) {
-    return refuse(
-        SignatureMalformed,
-        plugin,
-        {evidence.path, std::to_string(evidence.signature.size()), std::to_string(kSignatureSize)});
+    const auto size = evidence.signature.size(); // no more than one byte beyond was read
+    const auto has = size > kSignatureSize ? "more" : std::to_string(size);
+    return refuse(SignatureMalformed, plugin, {evidence.path, std::to_string(kSignatureSize), has});
   }
   bool good = false;
   for (const auto& file : terms.keys) {
-    const auto key = read_key(file, &PEM_read_PUBKEY, "public");
-    if (!key) return refuse(KeyUnusable, plugin, {file, key.error()});
-    good |= verifies(key->get(), evidence);
+    const auto keys = read_keys(file, &PEM_read_PUBKEY, "public");
+    if (!keys) return refuse(KeyUnusable, plugin, {file, keys.error()});
+    for (const auto& key : *keys)
+      good |= verifies(key.get(), evidence);
   }
   if (!good) return refuse(SignatureWrong, plugin, {evidence.path});
   return {};
@@ -104,12 +113,12 @@ judge_trust(std::string_view plugin, const TrustEvidence& evidence, const TrustT
 
 boost::system::result<std::string, KeyFault>
 sign(std::span<const std::byte> bytes, const std::string& key_file) {
-  const auto key = read_key(key_file, &PEM_read_PrivateKey, "private");
-  if (!key) return KeyFault{key.error()};
+  const auto keys = read_keys(key_file, &PEM_read_PrivateKey, "private");
+  if (!keys) return KeyFault{keys.error()};
   const Context context{EVP_MD_CTX_new()};
   std::string signature(kSignatureSize, '\0');
   auto size = signature.size();
-  if (EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, key->get()) != 1 ||
+  if (EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, keys->front().get()) != 1 ||
       EVP_DigestSign(
           context.get(),
           reinterpret_cast<unsigned char*>(signature.data()),

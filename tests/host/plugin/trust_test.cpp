@@ -81,6 +81,7 @@ TEST_F(Trust, TakesAKnownHashOnlyForTheSameBytes) {
 TEST_F(Trust, Table) {
   const auto key = file("key.pem", kPublic);
   const auto other = file("other.pem", kOtherPublic);
+  const auto both = file("both.pem", std::string{kOtherPublic} + kPublic);
   const auto good = *sign(std::as_bytes(std::span{kBytes}), file("private.pem", kPrivate));
   auto bad = good;
   bad[40] = static_cast<char>(bad[40] ^ 1);
@@ -110,6 +111,7 @@ TEST_F(Trust, Table) {
            "sha256, and its file, by a reload alone"},
       {"signed", good, {"", "", {key}}, kBytes, ""},
       {"signed by one of them", good, {"", "", {other, key}}, kBytes, ""},
+      {"by the second of a file", good, {"", "", {both}}, kBytes, ""},
       {"signed and pinned otherwise",
        good,
        {pin, "p:1", {key}},
@@ -126,12 +128,12 @@ TEST_F(Trust, Table) {
        good.substr(0, 63),
        {"", "", {key}},
        kBytes,
-       "/x.so.sig is no Ed25519 signature: it has 63 bytes and not 64"},
+       "/x.so.sig is no Ed25519 signature: that has 64 bytes, and this 63"},
       {"longer",
        good + "\n",
        {"", "", {key}},
        kBytes,
-       "/x.so.sig is no Ed25519 signature: it has 65 bytes and not 64"},
+       "/x.so.sig is no Ed25519 signature: that has 64 bytes, and this more"},
       {"another signature",
        bad,
        {"", "", {key}},
