@@ -98,9 +98,10 @@ std::string staging_path(const std::string& data_dir) {
 
 /// The directory above `path`: whoever may rename that can put other bytes in the place of those
 /// that were judged.
-std::optional<Refusal> judge_data_dir(const std::string& path, uid_t owner) {
+std::optional<Refusal>
+judge_data_dir(const std::string& path, uid_t owner, std::string_view plugin = {}) {
   const auto wrong = [&](const std::string& what) {
-    return refuse(StagingUnusable, "", {path, what});
+    return refuse(StagingUnusable, plugin, {path, what});
   };
 
   struct stat found {};
@@ -115,9 +116,10 @@ std::optional<Refusal> judge_data_dir(const std::string& path, uid_t owner) {
 }
 
 /// What stands at `path`, which is to be `owner`'s.
-std::optional<Refusal> judge_staging(const std::string& path, uid_t owner) {
+std::optional<Refusal>
+judge_staging(const std::string& path, uid_t owner, std::string_view plugin = {}) {
   const auto wrong = [&](RefusalCode code, const std::string& what) {
-    return refuse(code, "", {path, what});
+    return refuse(code, plugin, {path, what});
   };
 
   struct stat found {};
@@ -130,8 +132,8 @@ std::optional<Refusal> judge_staging(const std::string& path, uid_t owner) {
     return wrong(
         StagingForeign, "others than its owner can use it (mode " + octal(found.st_mode) + ")");
   }
-  if (auto refusal = judge_data_dir(path, owner)) return refusal;
-  if (!lets_code_run(path)) return refuse(StagingNoExec, "", {path});
+  if (auto refusal = judge_data_dir(path, owner, plugin)) return refusal;
+  if (!lets_code_run(path)) return refuse(StagingNoExec, plugin, {path});
   return std::nullopt;
 }
 
@@ -227,8 +229,9 @@ OrRefusal<StagedFile> StagingDirectory::stage(const PluginSource& source) {
   };
   if (!to.open()) return failed(errno);
   StagedFile copy{std::move(to), path}; // removed on every way out but the last
-  // It may have been mounted anew; the loader's word for that would be held against the plugin.
-  if (!lets_code_run(path_)) return refuse(StagingNoExec, source.plugin, {path_});
+  if (!temporary_) { // a stranger may have made it after that, or it has been mounted anew
+    if (auto refusal = judge_staging(path_, ::geteuid(), source.plugin)) return *std::move(refusal);
+  }
 
   int unwritten = 0;
   auto sha256 = read_and_hash(*from, [&](std::string_view piece) {

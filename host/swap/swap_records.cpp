@@ -44,6 +44,17 @@ bool is_gone(const std::string& file) {
   return ::access(file.c_str(), F_OK) != 0 && errno == ENOENT;
 }
 
+/// Who has put `name` into a data_dir in which others may make names too; nothing: it is not there.
+std::optional<uid_t> owner_of(const std::string& name) {
+  struct stat found {};
+
+  return ::lstat(name.c_str(), &found) == 0 ? std::optional{found.st_uid} : std::nullopt;
+}
+
+bool is_ours(std::optional<uid_t> owner) {
+  return owner == 0U || owner == ::geteuid();
+}
+
 /// The version that the next start uses.
 const KeptVersion& in_use(const SwapRecord& record) {
   return record.quarantined ? *record.before : record.now;
@@ -117,7 +128,9 @@ int link_durably(const std::string& staged, const std::string& copy) {
 
 /// 0, or errno: ENOENT when its generation has left meanwhile.
 int make_copy(const std::string& copy, const std::string& staged, const std::string& signature) {
-  if (::mkdir(fs::path{copy}.parent_path().c_str(), 0700) != 0 && errno != EEXIST) return errno;
+  const auto kept = fs::path{copy}.parent_path();
+  if (::mkdir(kept.c_str(), 0700) != 0 && errno != EEXIST) return errno;
+  if (!is_ours(owner_of(kept))) return EPERM;
   // One that is there from before may have been damaged since; it has to do when there is no other.
   if (std::error_code none; !fs::equivalent(staged, copy, none)) {
     if (const auto error = link_durably(staged, copy); error != 0 && error != ENOENT) return error;
@@ -146,6 +159,12 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
   std::error_code ec;
   SwapRecords opened{fs::absolute(data_dir, ec).lexically_normal().native()};
   const auto file = opened.data_dir_ + "/swapped.json";
+  for (const auto& name : {file, opened.data_dir_ + "/kept"}) {
+    const auto owner = owner_of(name);
+    if (!owner || is_ours(owner)) continue;
+    return name + ", which is about what plugin swap has brought, belongs to user " +
+           std::to_string(*owner) + ": remove it, unless this server has made it under that user";
+  }
   const auto text = read_file(file);
   if (!text && text.error().value() == ENOENT) return opened;
   if (!text) {
@@ -636,8 +655,10 @@ void SwapRecords::remove_copies_unneeded() const {
   for (const auto& [plugin, record] : untried_) {
     if (record) need(*record);
   }
+  const auto kept = data_dir_ + "/kept";
+  if (!is_ours(owner_of(kept))) return; // a stranger's link may lead to anything of ours
   std::error_code ec;
-  for (const auto& entry : read_directory(data_dir_ + "/kept")) {
+  for (const auto& entry : read_directory(kept)) {
     if (std::ranges::find(needed, entry.path().native()) == needed.end())
       fs::remove(entry.path(), ec);
   }

@@ -111,6 +111,18 @@ TEST(Staging, IsNowhereThatAStrangerCouldRenameIt) {
   EXPECT_THAT(refusal(0755), testing::HasSubstr("data_dir belongs to user 65534"));
 }
 
+TEST(Staging, IsNotOneThatOthersHaveMadeSinceItWasTidiedAway) {
+  const Yard yard;
+  auto directory = StagingDirectory::open(yard.data_dir());
+  std::filesystem::remove(directory->path());
+  std::filesystem::create_directory(directory->path());
+  ASSERT_EQ(::chmod(directory->path().c_str(), 0777), 0);
+  const auto copy = directory->stage({"one", yard.put("one"), "plugins.toml:1"});
+  ASSERT_FALSE(copy);
+  EXPECT_EQ(copy.error().code, RefusalCode::StagingForeign);
+  EXPECT_TRUE(std::filesystem::is_empty(directory->path()));
+}
+
 TEST(Staging, IsNotFooledByAFileThatChangesLater) {
   const Yard yard;
   auto directory = StagingDirectory::open(yard.data_dir());
