@@ -341,6 +341,11 @@ OrRefusal<void> Instance::verify() {
   }
   auto staged = s.around.staging.stage(source);
   if (!staged) return s.failed(staged.error());
+  if (auto signature = signature_of(source)) {
+    staged->take_signature(*std::move(signature));
+  } else if (!s.config.trusted_keys.empty()) {
+    return s.failed(signature.error());
+  }
   s.file.emplace(*std::move(staged));
   s.state = PluginState::Staged;
 

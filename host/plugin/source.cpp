@@ -112,18 +112,6 @@ FileDescriptor open_to_read(const std::string& path) {
   return FileDescriptor{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
 }
 
-/// Empty when there is none, or none that this user may read.
-OrRefusal<std::string> signature_of(const PluginSource& library) {
-  if (library.signature) return *library.signature;
-  const auto path = library.path + ".sig";
-  const auto file = open_to_read(path);
-  std::array<char, kSignatureSize + 1> bytes{};
-  const auto got = file.open() ? ::read(file.get(), bytes.data(), bytes.size()) : -1;
-  if (got >= 0) return std::string{bytes.data(), static_cast<std::size_t>(got)};
-  if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != EIO) return std::string{};
-  return refuse(FileUnreadable, library.plugin, {path, error_text(errno)});
-}
-
 /// False, too, when one cannot be read.
 bool same_bytes(const std::string& one, const std::string& other) {
   constexpr std::size_t kPiece = std::size_t{64} * 1024;
@@ -179,12 +167,19 @@ std::optional<std::string> sha256_of(const std::string& path) {
   return sha256 ? std::optional{*sha256} : std::nullopt;
 }
 
-std::string read_signature(const std::string& path) {
-  auto signature = signature_of({{}, path, {}});
-  return signature ? *std::move(signature) : std::string{};
+OrRefusal<std::string> signature_of(const PluginSource& library) {
+  if (library.signature) return *library.signature;
+  const auto path = library.path + ".sig";
+  const auto file = open_to_read(path);
+  std::array<char, kSignatureSize + 1> bytes{};
+  const auto got = file.open() ? ::read(file.get(), bytes.data(), bytes.size()) : -1;
+  if (got >= 0) return std::string{bytes.data(), static_cast<std::size_t>(got)};
+  if (errno == ENOENT) return std::string{};
+  return refuse(FileUnreadable, library.plugin, {path, error_text(errno)});
 }
 
-OrRefusal<std::string> judge_library(const PluginSource& library, const PluginConfig& plugin) {
+OrRefusal<std::string> judge_library(
+    const PluginSource& library, const PluginConfig& plugin, const std::string& pin_place) {
   const auto file = open_library(library);
   if (!file) return file.error();
   std::string text;
@@ -196,7 +191,7 @@ OrRefusal<std::string> judge_library(const PluginSource& library, const PluginCo
   const auto trusted = judge_trust(
       plugin.name,
       {library.path, bytes, *sha256, *signature},
-      {plugin.sha256, library.place, plugin.trusted_keys});
+      {plugin.sha256, pin_place.empty() ? library.place : pin_place, plugin.trusted_keys});
   if (!trusted) return trusted.error();
   const auto verified = verify_plugin(plugin.name, library.path, bytes, plugin.isolation);
   if (!verified) return verified.error();

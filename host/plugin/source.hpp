@@ -35,12 +35,13 @@ struct PluginSource {
 [[nodiscard]] boost::system::result<std::string>
 read_and_hash(const FileDescriptor& file, const std::function<void(std::string_view)>& take = {});
 
-/// The signature beside a file; empty when there is none.
-[[nodiscard]] std::string read_signature(const std::string& path);
+/// At most one byte more than a signature has; empty when there is none.
+[[nodiscard]] OrRefusal<std::string> signature_of(const PluginSource& library);
 
-/// The sha256 of the library, if it can be `plugin` as far as verify_plugin sees.
-[[nodiscard]] OrRefusal<std::string>
-judge_library(const PluginSource& library, const PluginConfig& plugin);
+/// The sha256 of the library, if it can be `plugin` as far as verify_plugin sees. `pin_place` is
+/// where its sha256 is said, unless the library is named there too.
+[[nodiscard]] OrRefusal<std::string> judge_library(
+    const PluginSource& library, const PluginConfig& plugin, const std::string& pin_place = {});
 
 /// True when the file, its signature or a key could not be read, as for want of descriptors: the
 /// file may be sound, and nothing is to be forgotten for it.

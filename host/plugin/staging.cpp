@@ -243,7 +243,6 @@ OrRefusal<StagedFile> StagingDirectory::stage(const PluginSource& source) {
     return refuse(FileUnreadable, source.plugin, {source.path, sha256.error().message()});
   if (::fchmod(copy.file_.get(), 0500) != 0) return failed(errno);
   copy.sha256_ = *std::move(sha256);
-  copy.signature_ = source.signature ? *source.signature : read_signature(source.path);
   return copy;
 }
 

@@ -29,7 +29,7 @@ public:
 
   [[nodiscard]] std::uint64_t size() const noexcept { return size_; }
 
-  /// What stood in source.sig, at most one byte more than a signature has; empty: nothing.
+  /// The last that it was given; empty: none.
   [[nodiscard]] const std::string& signature() const noexcept { return signature_; }
 
   void take_signature(std::string signature) noexcept { signature_ = std::move(signature); }

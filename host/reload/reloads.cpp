@@ -121,6 +121,7 @@ private:
   or_else(const PluginConfig& wanted, const std::string& configured) const;
   Fault verify(const PluginConfig& wanted, bool changed);
   std::string why_it_stays(const Generations& known, const PluginConfig& wanted);
+  [[nodiscard]] PluginConfig with_the_keys_of(const PluginConfig& wanted) const;
   [[nodiscard]] bool runs_as_it_does(const Generations& known, const PluginConfig& wanted) const;
   [[nodiscard]] PluginConfig settled(PluginConfig wanted) const;
   [[nodiscard]] std::string why_untrusted(const PluginConfig& wanted) const;
@@ -130,6 +131,7 @@ private:
   Fault foresee_restarts();
   OrRefusal<void> plan_hand_over(Fresh& fresh);
   Fault bring_up(Fresh& fresh);
+  void foresee_ways_back();
   Fault flip();
   Fault change_hands();
   Fault promote(const Fresh& fresh);
@@ -313,15 +315,16 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
     if (why.empty()) return std::nullopt;
     return next_.at(wanted.place) + ": " + why;
   }
+  if (known != nullptr && known->serving().state() != PluginState::Serving &&
+      (!changed || with_the_keys_of(wanted) == wanted)) { // a key is to be withdrawn all the same
+    warnings_.push_back(
+        "plugin " + wanted.name + " does not serve; \"switchyard plugin swap " + wanted.name +
+        (wanted.swapped.empty() ? "" : ' ' + wanted.swapped) +
+        "\" tries it again, or says why it takes a restart");
+    return std::nullopt;
+  }
   if (!changed) {
     const auto& serving = known->serving();
-    if (serving.state() != PluginState::Serving) {
-      warnings_.push_back(
-          "plugin " + wanted.name + " does not serve; \"switchyard plugin swap " + wanted.name +
-          (wanted.swapped.empty() ? "" : ' ' + wanted.swapped) +
-          "\" tries it again, or says why it takes a restart");
-      return std::nullopt;
-    }
     const auto found = sha256_of(source_of(next_.host, wanted));
     if (!found && !wanted.swapped.empty())
       return std::nullopt; // the disk has not taken its copy yet
@@ -382,11 +385,17 @@ std::string Reloads::Reload::why_it_stays(const Generations& known, const Plugin
                          : refusal + "; \"switchyard check\" tells whether a restart would take it";
 }
 
+/// Its table as it is now, but for those.
+PluginConfig Reloads::Reload::with_the_keys_of(const PluginConfig& wanted) const {
+  auto now = *std::ranges::find(config().plugins, wanted.name, &PluginConfig::name);
+  now.trusted_keys = wanted.trusted_keys;
+  return now;
+}
+
 /// Its table has other keys, or names or pins what was swapped in. Then it needs no new generation,
 /// of which exclusive plugins could not all have one.
 bool Reloads::Reload::runs_as_it_does(const Generations& known, const PluginConfig& wanted) const {
-  auto now = *std::ranges::find(config().plugins, wanted.name, &PluginConfig::name);
-  now.trusted_keys = wanted.trusted_keys;
+  auto now = with_the_keys_of(wanted);
   if (!wanted.swapped.empty()) now.sha256 = wanted.sha256;
   if (std::ranges::find(named_, wanted.name) != named_.end()) now.library = wanted.library;
   const auto& serving = known.serving();
@@ -447,11 +456,22 @@ Reloads::Reload::Fault Reloads::Reload::plan() {
     };
     steps_.push_back({"probed", fresh.name(), probe});
   }
-  if (dry_run_) return std::nullopt;
+  if (dry_run_) {
+    foresee_ways_back();
+    return std::nullopt;
+  }
   for (auto& fresh : fresh_)
     steps_.push_back({"healthy", fresh.name(), [this, &fresh] { return bring_up(fresh); }});
   steps_.push_back({"flipped", "", [this] { return flip(); }});
   return std::nullopt;
+}
+
+/// What the flip would say of plugins that keep their version, and so the one before it.
+void Reloads::Reload::foresee_ways_back() {
+  for (const auto& wanted : next_.plugins) {
+    if (std::ranges::find(fresh_, &wanted, &Fresh::wanted) != fresh_.end()) continue;
+    if (auto warning = records().unsigned_before(wanted)) warnings_.push_back(*std::move(warning));
+  }
 }
 
 std::vector<const Instance*> Reloads::Reload::serving_afterwards() const {
@@ -629,11 +649,11 @@ void Reloads::Reload::take_signatures() {
   for (const auto& wanted : next_.plugins) {
     auto& serving = plugins().find(wanted.name)->serving();
     if (wanted.trusted_keys.empty() || serving.state() != PluginState::Serving) continue;
-    auto signature = read_signature(source_of(next_.host, wanted));
-    if (signature == serving.signature() ||
-        !judge_library({wanted.name, serving.staged(), {}, signature}, wanted))
+    auto signature = signature_of({wanted.name, source_of(next_.host, wanted), {}});
+    if (!signature || *signature == serving.signature() ||
+        !judge_library({wanted.name, serving.staged(), {}, *signature}, wanted))
       continue;
-    serving.take_signature(std::move(signature));
+    serving.take_signature(*std::move(signature));
     records().signed_anew(serving);
   }
 }

@@ -420,6 +420,7 @@ std::string SwapRecords::committed(
   if (again) {
     committed_again(serving, configured);
   } else {
+    const auto copied = known != records_.end() && known->second.on_trial && owed_.empty();
     SwapRecord record{
         .now = keep(serving, configured),
         .before = std::nullopt,
@@ -433,6 +434,9 @@ std::string SwapRecords::committed(
     } else if (known != records_.end() && !serving.manifest()->exclusive) { // else perhaps one way
       record.before = in_use(known->second);
       record.before->configured = record.before->sha256 == configured;
+    }
+    for (auto& [copy, original] : owed_) { // the operator may have signed it since on_trial()
+      if (copied && !is_gone(copy + ".sig")) original.signature.clear();
     }
     records_[plugin.name()] = std::move(record);
     save();

@@ -643,7 +643,8 @@ ControlReply Swaps::swap(
   auto origin = plugin->file(library);
   if (s.current.contains(plugin)) { // a file that cannot serve is not to end its window
     const auto path = source_of(s.around.config.host, origin.config);
-    const auto judged = judge_library({name, path, "the command line"}, origin.config);
+    const auto judged = judge_library(
+        {name, path, "the command line"}, origin.config, s.around.config.at(origin.config.place));
     if (!judged) return failure(judged.error().text);
     const auto open = s.current.at(plugin);
     open->look_once_more();

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Whose bytes may run: pins and signatures, the same sentence wherever they are asked for."""
 
+import os
 import subprocess
 import unittest
 
@@ -54,6 +55,87 @@ class Trust(VersionCase):
     def test_a_directory_is_not_signed(self):
         key, _ = self.trust_a_new_key()
         self.assertIn("cannot be read", command("plugin", "sign", self.directory, "--key", key, expected=1))
+
+    def test_a_key_with_a_password_is_said_to_be_so(self):
+        key = self.directory / "locked.pem"
+        subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-aes128", "-pass", "pass:word", "-out", key], check=True, capture_output=True)
+        self.assertIn("it is encrypted", command("plugin", "sign", self.good, "--key", key, expected=1))
+
+    def test_a_pin_is_found_where_it_is_also_in_a_window(self):
+        self.window = "1h"
+        self.write(sha256=command("plugin", "hash", self.good).split('"')[1])
+        process = self.start()
+        self.ask("plugin", "swap", "swapped")
+        self.assertIn(f"but at {self.file}:", self.ask("plugin", "swap", "swapped", self.other, expected=1))
+        process.stop()
+
+    def test_what_is_signed_in_a_window_stays_so(self):
+        self.window = "1h"
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        self.ask("plugin", "swap", "swapped", self.other)
+        after = self.plugin()["sha256"]
+        key, _ = self.trust_a_new_key()
+        for file in self.directory.glob("data/kept/*.so"):
+            command("plugin", "sign", file, "--key", key)
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], after)
+        self.ask("plugin", "rollback", "swapped")
+        process.stop()
+
+    def test_a_signature_that_cannot_be_read_costs_no_version(self):
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        self.swap(self.other)
+        after = self.plugin()["sha256"]
+        process.stop()
+        [signature] = self.directory.glob(f"data/kept/*{after[:16]}.so.sig")
+        aside = signature.rename(self.directory / "aside")
+        signature.symlink_to(signature)  # which root cannot open either
+        self.assertIn(f"{signature} cannot be read", command("serve", "--config", self.file, expected=1))
+        aside.rename(signature)
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], after)
+        process.stop()
+
+    def test_a_plugin_that_has_failed_keeps_no_key_from_coming(self):
+        host = {"on_plugin_failure": "continue"}
+        self.write(host=host, library=self.directory / "late.so")
+        process = self.start()
+        _, trusted = key_pair(self.directory)
+        self.write(host=host | {"trusted_keys": [str(trusted)]}, library=self.directory / "late.so")
+        self.assertIn("plugin swapped does not serve", self.ask("reload"))
+        self.another("late.so")
+        self.assertIn("is not signed", self.ask("plugin", "swap", "swapped", expected=1))
+        process.stop()
+
+    def test_a_dry_run_tells_of_a_way_back_that_new_keys_close(self):
+        self.write()
+        process = self.start()
+        self.swap(self.other)
+        key, _ = self.trust_a_new_key()
+        command("plugin", "sign", *self.directory.glob(f"data/kept/*{self.plugin()['sha256'][:16]}.so"), "--key", key)
+        for words in ["--dry-run"], []:
+            self.assertIn("is signed by no trusted key", self.ask("reload", "--keep", *words))
+        process.stop()
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root gives files away")
+    def test_what_a_stranger_has_put_into_data_dir_is_not_followed(self):
+        self.write()
+        process = self.start()
+        precious = self.directory / "data/raft/log"
+        precious.parent.mkdir()
+        precious.touch()
+        kept, records = self.directory / "data/kept", self.directory / "data/swapped.json"
+        kept.symlink_to("raft")
+        os.lchown(kept, 65534, 65534)
+        self.assertIn("cannot be made", self.ask("plugin", "swap", "swapped", self.other))
+        process.stop()
+        self.assertEqual(list(precious.parent.iterdir()), [precious])
+        for name in kept, records:
+            self.assertRegex(command("serve", "--config", self.file, expected=1), f"{name}, .* belongs to user 65534")
+            name.rename(records)
 
     def test_a_swapped_version_takes_its_new_signature_along(self):
         self.sign_all_with_a_new_key()
