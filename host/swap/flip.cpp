@@ -82,8 +82,7 @@ void put_in_place(const SwapSurroundings& around, Generations& plugin, const std
 
 /// Leases and registrations, then new connections. In between the plugin is half swapped and locks
 /// are held that loops take too: on busy processors it must not wait there for its next turn.
-OrRefusal<std::chrono::microseconds>
-switch_over(const SwapSurroundings& around, Generations& plugin) {
+OrRefusal<Flipped> switch_over(const SwapSurroundings& around, Generations& plugin) {
   using std::chrono::steady_clock;
   const RealTime unpreempted;
   const auto begun = steady_clock::now();
@@ -92,7 +91,8 @@ switch_over(const SwapSurroundings& around, Generations& plugin) {
   if (auto* before = plugin.warm()) before->give_no_leases();
   around.plugins.reroute();
   around.switch_routes();
-  return std::chrono::duration_cast<std::chrono::microseconds>(steady_clock::now() - begun);
+  const auto took = steady_clock::now() - begun;
+  return Flipped{std::chrono::duration_cast<std::chrono::microseconds>(took), unpreempted.raised()};
 }
 
 } // namespace
@@ -139,15 +139,15 @@ void change_hands_back(const SwapSurroundings& around, Generations& plugin) {
   plugin.demote();
 }
 
-OrRefusal<std::chrono::microseconds> flip(const SwapSurroundings& around, Generations& plugin) {
+OrRefusal<Flipped> flip(const SwapSurroundings& around, Generations& plugin) {
   const auto can_be_undone = plugin.serving().state() == PluginState::Serving;
-  const auto took = switch_over(around, plugin);
-  if (!took) return took;
+  const auto flipped = switch_over(around, plugin);
+  if (!flipped) return flipped;
 
   auto& fresh = plugin.serving();
   fresh.announce();
   const auto stuck = around.follow_plugins();
-  if (!stuck || !can_be_undone) return took;
+  if (!stuck || !can_be_undone) return flipped;
 
   change_hands_back(around, plugin);
   static_cast<void>(reroute(around)); // the stuck loop finds the old routes when it goes on

@@ -23,12 +23,16 @@ class Instance;
 /// Undoes it: the warm generation has it all again, and the one after it leaves.
 void change_hands_back(const SwapSurroundings& around, Generations& plugin);
 
+struct Flipped {
+  std::chrono::microseconds took{0};
+  bool real_time = false; ///< it was given that priority: RealTime
+};
+
 /// The candidate of `plugin` takes the place of the generation that serves, which is warm then:
-/// change_hands(), and new connections, each in one step. Tells how long these took, and returns
-/// when no loop is on its way to the warm one any more. On failure all is as before, but for a
-/// candidate that a stuck loop may still lead to.
-[[nodiscard]] OrRefusal<std::chrono::microseconds>
-flip(const SwapSurroundings& around, Generations& plugin);
+/// change_hands(), and new connections, each in one step. Tells how these went, and returns when no
+/// loop is on its way to the warm one any more. On failure all is as before, but for a candidate
+/// that a stuck loop may still lead to.
+[[nodiscard]] OrRefusal<Flipped> flip(const SwapSurroundings& around, Generations& plugin);
 
 /// The warm generation serves again, and the one after it leaves. False when a loop that is stuck
 /// may still lead to that one.

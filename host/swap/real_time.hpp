@@ -16,6 +16,9 @@ public:
   RealTime(const RealTime&) = delete;
   RealTime& operator=(const RealTime&) = delete;
 
+  /// Whether it has changed anything.
+  [[nodiscard]] bool raised() const noexcept { return raised_; }
+
 private:
   const bool raised_;
 };

@@ -185,7 +185,7 @@ private:
   Clock::duration::rep reported_ = 0; ///< parts of its time
   Clock::time_point watched_;         ///< when the canary began, or the flip
   Account as_canary_;                 ///< what the window does not judge again
-  std::chrono::microseconds flip_time_{0};
+  Flipped flipped_;
   bool judged_ = false;               ///< by its clients: as a canary, or in its window
   bool has_window_ = false;           ///< else it is recorded as committed from the flip on
   bool hung_ = false;                 ///< the new one does not return from health()
@@ -262,7 +262,7 @@ OrRefusal<void> Swaps::Swap::flip() {
   const auto done = host::flip(swaps_.around, plugin_);
   pause_ = std::chrono::duration_cast<std::chrono::microseconds>(hand_over_.pause());
   if (!done) return done.error();
-  flip_time_ = *done;
+  flipped_ = *done;
   return {};
 }
 
@@ -346,7 +346,8 @@ void Swaps::Swap::open_window() {
       {"plugin", plugin_.name()},
       {"generation", generation_},
       {"version", version_},
-      {"flip_us", flip_time_.count()},
+      {"flip_us", flipped_.took.count()},
+      {"flip_real_time", flipped_.real_time},
       {"pause_us", pause_.count()},
       {"window_ms", window.count()}};
   if (const auto* before = plugin_.warm(); before != nullptr) {

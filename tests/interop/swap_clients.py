@@ -172,7 +172,7 @@ class SwapUnderForeignClients(unittest.TestCase):
         for number in range(SWAPS):
             name = ["netrpc", "grpc"][number % 2]
             self.alone(name)
-            flips.append(self.swap(name, self.files[name][(number // 2 + 1) % 2])["flip_us"])
+            flips.append(self.swap(name, self.files[name][(number // 2 + 1) % 2]))
             if number == SETTLED:
                 threads, memory, _ = self.footprint()
             if number >= SETTLED and number % 10 == 0:
@@ -191,8 +191,10 @@ class SwapUnderForeignClients(unittest.TestCase):
                 self.assertEqual(seen["errors"], [], name)
             self.assertGreater(swapped.calls, SWAPS, name)
         grown = (memory_after - memory) / (SWAPS - SETTLED)
+        took = [flip["flip_us"] for flip in flips]
         print(
-            f"{SWAPS} swaps: flip {statistics.median(flips)} us, at most {max(flips)} us; {grown:.1f} KiB a swap; "
+            f"{SWAPS} swaps: flip {statistics.median(took)} us, at most {max(took)} us, "
+            f"{sum(flip['flip_real_time'] for flip in flips)} at real-time priority; {grown:.1f} KiB a swap; "
             f"{len(threads_after)} threads but gRPC's; {min(descriptors)} to {max(descriptors)} descriptors",
             flush=True,
         )

@@ -244,6 +244,21 @@ class RefusedAtTheStart(Swap):
                 self.assertEqual(wire.read_to_end(connection), b"good\n")
 
 
+class Answers(Swap):
+    def test_say_whether_the_flip_had_real_time_priority(self):
+        ordinary = os.nice(0) == 0 and os.sched_getscheduler(0) == os.SCHED_OTHER
+        allowed = subprocess.run(["chrt", "--fifo", "1", "true"], capture_output=True).returncode == 0
+        for under, expected in ((), ordinary and allowed), (["nice"], False):
+            with Server(under=under) as server:
+                self.assertIs(self.swap(server, "netrpc", version("netrpc"))[-1]["flip_real_time"], expected)
+
+    def test_tell_of_a_file_that_is_hidden_from_the_server_alone(self):
+        advice = "it can be read from here"
+        with Server() as server, contextlib.chdir(directory):
+            self.assertIn(advice, self.refused(server, "netrpc", "/proc/self/cwd/netrpc.so"))
+            self.assertNotIn(advice, self.refused(server, "netrpc", "/proc/self/cwd/nothing.so"))
+
+
 class Windows(Swap):
     def test_a_file_that_is_none_leaves_it_open(self):
         with Server(swap={"window": "60s"}, plugins={"swapped": {"library": version("swapped_good")}}) as server:

@@ -162,11 +162,16 @@ class Unit(Installed):
         with wire.dial(SERVER) as connection, wire.handshake(connection, trusting) as secured:
             wire.ping(secured, opening=bytes([wire.RPC]))
 
+    def test_a_flip_has_real_time_priority_where_the_machine_gives_it(self):
+        shell("systemctl start switchyard")
+        given = shell("prlimit --rtprio=1 true 2>/dev/null && chrt --fifo 1 echo yes || true") == "yes"
+        self.assertIs(json.loads(switchyard("plugin swap netrpc --json").splitlines()[-1])["flip_real_time"], given)
+
     def test_an_isolated_plugin_ends_alone(self):
         configure('[plugin.echo]\nlibrary = "/opt/plugins/echo.so"\nisolation = "process"\n')
         shell("systemctl start switchyard")
         before = shown("MainPID")
-        [child] = shell(f"cat /proc/{before}/task/*/children").split()
+        child = json.loads(switchyard("plugin why echo --json"))["plugin"]["process"]["pid"]
         shell(f"kill -9 {child}")
         self.await_line("plugin.echo.*signal 9")
         with wire.dial(SERVER) as connection:
