@@ -22,7 +22,7 @@ if(TARGET switchyard::host_plugin AND TARGET switchyard::host_serve)
   target_link_libraries(host_command
     PUBLIC switchyard::host_command_author switchyard::host_command_parts switchyard::host_plugin switchyard::host_proxy
       switchyard::host_serve
-    PRIVATE switchyard::host_crash switchyard::host_swap switchyard::proto_x509 switchyard_warnings)
+    PRIVATE switchyard::host_check switchyard::host_crash switchyard::host_swap switchyard::proto_x509 switchyard_warnings)
 
   add_executable(switchyard ${PROJECT_SOURCE_DIR}/host/main.cpp)
   target_link_libraries(switchyard PRIVATE switchyard::host_check switchyard::host_command switchyard::host_isolate_child switchyard_warnings)

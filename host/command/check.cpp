@@ -11,8 +11,9 @@
 #include <boost/json/object.hpp>
 
 namespace switchyard::host {
+namespace {
 
-ExitCode check(const Target& target) {
+ExitCode judge_and_tell(const Target& target) {
   const auto config = load(target.config);
   if (!config) return report(target.output, config.error());
   const auto plugins = forecast(*config);
@@ -53,6 +54,12 @@ ExitCode check(const Target& target) {
       print("  but " + std::string{warning.as_string()} + "\n");
   }
   return kDone;
+}
+
+} // namespace
+
+ExitCode check(const Target& target) {
+  return leaving_nothing([&] { return judge_and_tell(target); });
 }
 
 } // namespace switchyard::host

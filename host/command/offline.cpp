@@ -1,5 +1,8 @@
 #include "offline.hpp"
 
+#include "report.hpp"
+
+#include <host/check/scratch.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/plugin/plugin_set.hpp>
 #include <host/swap/swap_records.hpp>
@@ -73,6 +76,11 @@ boost::json::array plugins_offline(const Config& config) {
         {"isolation", plugin.isolation == Isolation::Process ? "process" : "none"}});
   }
   return plugins;
+}
+
+ExitCode leaving_nothing(const std::function<ExitCode()>& command) {
+  const auto code = in_scratch([&] { return once_written(command()); });
+  return code ? static_cast<ExitCode>(*code) : command(); // which says what it lacks, if anything
 }
 
 } // namespace switchyard::host

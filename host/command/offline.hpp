@@ -1,9 +1,11 @@
 #pragma once
 
+#include <host/command/exit_code.hpp>
 #include <host/config/config.hpp>
 
 #include <boost/json/array.hpp>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -22,5 +24,9 @@ struct Forecast {
 /// What can be said of the plugins of `config` while no server runs: name, library, the state "not
 /// running" and, where the plugin would be refused, why. By forecast().
 [[nodiscard]] boost::json::array plugins_offline(const Config& config);
+
+/// Runs a `command` that calls one of these, so that no copy of a plugin stays in TMPDIR when it is
+/// interrupted. Only in a process that has no other thread.
+[[nodiscard]] ExitCode leaving_nothing(const std::function<ExitCode()>& command);
 
 } // namespace switchyard::host

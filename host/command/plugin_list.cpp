@@ -24,8 +24,10 @@ ExitCode plugin_list(const Target& target) {
   };
   const auto offline = [&](const Config& config, const std::string& why) {
     if (target.output == Output::Text) std::fprintf(stderr, "switchyard: %s\n", why.c_str());
-    static_cast<void>(show({{"plugins", plugins_offline(config)}, {"offline", why}}));
-    return kNoServer;
+    return leaving_nothing([&] {
+      static_cast<void>(show({{"plugins", plugins_offline(config)}, {"offline", why}}));
+      return kNoServer;
+    });
   };
   return with_answer(target, {{"command", "plugin.list"}}, show, offline);
 }

@@ -22,7 +22,7 @@ ExitCode plugin_why(const Target& target, const std::string& name) {
     }
     return kDone;
   };
-  const auto offline = [&](const Config& config, const std::string& why) {
+  const auto tried = [&](const Config& config, const std::string& why) {
     for (const auto& plugin : plugins_offline(config)) {
       if (plugin.at("name").as_string() != name) continue;
       if (target.output == Output::Text) std::fprintf(stderr, "switchyard: %s\n", why.c_str());
@@ -30,6 +30,9 @@ ExitCode plugin_why(const Target& target, const std::string& name) {
       return kNoServer;
     }
     return report(target.output, kFailed, "no plugin \"" + name + "\" in " + config.file);
+  };
+  const auto offline = [&](const Config& config, const std::string& why) {
+    return leaving_nothing([&] { return tried(config, why); });
   };
   return with_answer(target, {{"command", "plugin.why"}, {"name", name}}, show, offline);
 }

@@ -5,12 +5,14 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
 
 import wire
-from server import PLUGINS, ROOT, Server, command, configuration
+from process import Process, settles
+from server import BINARY, PLUGINS, ROOT, Server, command, configuration
 from wire import RPC
 
 FIXTURES = pathlib.Path(
@@ -140,6 +142,18 @@ class BrokenPlugins(unittest.TestCase):
         for name, sentence in placed(told, file).items():
             with self.subTest(plugin=name):
                 self.assertEqual(said.count(sentence), 1, said)
+
+    def test_no_copy_is_left_when_their_trial_is_interrupted(self):
+        place("hang_in_check")
+        file = directory / "interrupted.toml"
+        file.write_text(configuration(directory, limits={"probe_timeout": "60s"}, plugins=entries(["hang_in_check"])))
+        for words in ["check"], ["plugin", "list"], ["plugin", "why", "hang_in_check"]:
+            with self.subTest(words), tempfile.TemporaryDirectory() as temporary:
+                asking = Process([BINARY, *words, "--config", file], env=os.environ | {"TMPDIR": temporary})
+                self.addCleanup(asking.kill)
+                self.assertTrue(settles(lambda: any(pathlib.Path(temporary).rglob("*.so"))))
+                asking.signal(signal.SIGINT)
+                self.assertEqual((asking.wait(), os.listdir(temporary)), (-signal.SIGINT, []))
 
     def test_the_offset_of_a_crash_leads_to_its_function(self):
         file = directory / "offset.toml"
