@@ -82,6 +82,7 @@ spdlog::level::level_enum log_level(std::string_view name) {
 
 Log::Log(spdlog::level::level_enum level, LogFormat format, int descriptor)
     : level_{level},
+      format_{format},
       sink_{std::make_shared<Sink>(descriptor, format == LogFormat::Terminal, kReaderLimit)} {
   sink_->set_formatter(formatter(format));
 }

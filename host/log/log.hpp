@@ -46,11 +46,14 @@ public:
   /// Of every component, from now on.
   void set_level(spdlog::level::level_enum level);
 
+  [[nodiscard]] LogFormat format() const noexcept { return format_; }
+
   /// How many lines the descriptor has not taken.
   [[nodiscard]] std::uint64_t lost() const noexcept;
 
 private:
   spdlog::level::level_enum level_;
+  const LogFormat format_;
   std::shared_ptr<Sink> sink_;
   std::mutex mutex_;
   std::map<std::string, std::shared_ptr<spdlog::logger>, std::less<>> components_;

@@ -248,8 +248,7 @@ public:
           crash->function);
       if (const auto sentence = records_->crashed(*crash)) log_->error("{}", *sentence);
     }
-    const auto format = log_format(STDERR_FILENO, std::getenv("JOURNAL_STREAM"));
-    if (!install_crash_box(file, format == LogFormat::Journal))
+    if (!install_crash_box(file, everything_.format() == LogFormat::Journal))
       log_->warn("a crash would leave no record: {}", file);
     make_exit_a_crash();
     for (const auto& sentence : records_->overlay(config))
