@@ -19,12 +19,15 @@ NEVER = 1_000_000_000  # entries until a snapshot is taken: neither side takes o
 
 class Loaded(Cluster):
     """Three servers, of which the first leads. Their files are on a disk, or in memory: then Go keeps its log in its own
-    store for that, and ours writes its files to a tmpfs, where a sync costs its system call alone."""
+    store for that, and ours writes its files to a tmpfs, where a sync costs its system call alone.
+    `tls` is the [tls] of ours; Go takes the same files."""
 
-    def __init__(self, kinds, directory, on_disk=True):
+    def __init__(self, kinds, directory, on_disk=True, tls=None):
         self.scratch = tempfile.TemporaryDirectory(prefix="sy-raft-", dir=directory if on_disk else "/dev/shm")
         theirs = ["-snapshot-threshold", NEVER, "-log", "OFF"] + ([] if on_disk else ["-store", "inmem", "-snapshots", "inmem"])
-        ours = {"load": True, "snapshot_threshold": NEVER, "segment_bytes": 64 << 20}
+        if tls:
+            theirs += ["-tls-byte", "-tls-cert", tls["certificate"], "-tls-key", tls["key"], "-tls-ca", tls["ca"], "-tls-name", "server.dc1.consul"]
+        ours = {"tls": tls, "load": True, "snapshot_threshold": NEVER, "segment_bytes": 64 << 20}
         super().__init__(self.scratch.name, kinds, ours, theirs)
         try:
             self.lead(self.nodes[0])

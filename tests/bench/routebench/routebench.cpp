@@ -8,7 +8,8 @@
 //     Echoes of 64 bytes, or of 64 KiB, over kept connections.
 //
 // PROBE is byte:04 (followed by "hello"), hex:1603.., text:GET, or alpn:NAME (a real ClientHello;
-// the handshake goes no further). Every TAG is checked: a wrong route is an error. One JSON line.
+// the handshake goes no further). tls:04 is byte:04 under TLS, for kept connections; the server's
+// certificate is not checked. Every TAG is: a wrong route is an error. One JSON line.
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
@@ -25,6 +26,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <fcntl.h>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <unistd.h>
@@ -80,7 +83,7 @@ std::string probe_bytes(const std::string& probe) {
   for (std::size_t at = 0; at + 1 < value.size(); at += 2) {
     bytes.push_back(static_cast<char>(std::strtol(value.substr(at, 2).c_str(), nullptr, 16)));
   }
-  return kind == "byte" ? bytes + "hello" : bytes;
+  return kind == "hex" ? bytes : bytes + "hello";
 }
 
 void watch(int epoll, int operation, int descriptor, unsigned events, std::uint32_t key) {
@@ -155,11 +158,29 @@ enum class State { connecting, tagged, echoing };
 
 struct Client {
   int socket = -1;
+  std::unique_ptr<SSL, decltype(&SSL_free)> tls{nullptr, &SSL_free};
   State state = State::connecting;
   Clock::time_point begin;
   std::string answer;
   std::size_t sent = 0;
   std::size_t received = 0;
+
+  /// Behind the tag that asks for TLS. The others wait meanwhile.
+  bool shake_hands(SSL_CTX* context) {
+    tls.reset(SSL_new(context));
+    SSL_set_fd(tls.get(), socket);
+    fcntl(socket, F_SETFL, 0);
+    return write(socket, "\x03", 1) == 1 && SSL_connect(tls.get()) == 1 &&
+           fcntl(socket, F_SETFL, O_NONBLOCK) == 0;
+  }
+
+  long put(const char* bytes, std::size_t size) const {
+    return tls ? SSL_write(tls.get(), bytes, static_cast<int>(size)) : write(socket, bytes, size);
+  }
+
+  long get(char* bytes, std::size_t size) const {
+    return tls ? SSL_read(tls.get(), bytes, static_cast<int>(size)) : read(socket, bytes, size);
+  }
 };
 
 class Load {
@@ -172,6 +193,7 @@ public:
       int in_flight)
       : connects_{mode == "conn"},
         address_{endpoint(at)},
+        tls_{probe.starts_with("tls:") ? SSL_CTX_new(TLS_client_method()) : nullptr},
         probe_{probe_bytes(probe)},
         tag_{tag + "\n"},
         payload_(mode == "bulk" ? 65536 : 64, 'x'),
@@ -235,7 +257,7 @@ private:
   void push(std::uint32_t key) {
     auto& client = clients_[key];
     const auto left = payload_.size() - client.sent;
-    const auto sent = write(client.socket, payload_.data() + client.sent, left);
+    const auto sent = client.put(payload_.data() + client.sent, left);
     if (sent > 0) client.sent += sent;
     const bool all = client.sent == payload_.size();
     watch(epoll_, EPOLL_CTL_MOD, client.socket, all ? EPOLLIN : EPOLLIN | EPOLLOUT, key);
@@ -255,7 +277,8 @@ private:
     socklen_t size = sizeof error;
     getsockopt(client.socket, SOL_SOCKET, SO_ERROR, &error, &size);
     if (error != 0) return fail(key, std::strerror(error));
-    if (write(client.socket, probe_.data(), probe_.size()) != static_cast<ssize_t>(probe_.size())) {
+    if (tls_ != nullptr && !client.shake_hands(tls_)) return fail(key, "no handshake");
+    if (client.put(probe_.data(), probe_.size()) != static_cast<long>(probe_.size())) {
       return fail(key, "short write");
     }
     client.state = State::tagged;
@@ -276,7 +299,7 @@ private:
     auto& client = clients_[key];
     if (client.state == State::connecting) return connected(key);
     if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) == 0) return push(key);
-    const auto got = read(client.socket, buffer_.data(), buffer_.size());
+    const auto got = client.get(buffer_.data(), buffer_.size());
     if (got < 0 && errno == EAGAIN) return;
     if (got <= 0) return fail(key, got == 0 ? "closed by the server" : std::strerror(errno));
     if (client.state == State::tagged) {
@@ -291,6 +314,7 @@ private:
 
   bool connects_;
   sockaddr_in address_;
+  SSL_CTX* tls_; ///< null: in the clear
   std::string probe_;
   std::string tag_;
   std::string payload_;
