@@ -167,7 +167,9 @@ Walker::Verdict Walker::on_client_frame(const Header& header, Time now) {
     return charge(overhead_, limits_->overhead, Error::PriorityFlood, now);
 
   case FrameType::RstStream:
-    if (const auto error = check_opened(header.stream)) return error;
+    // Against RFC 9113 §6.4, gRPC's C core resets a call whose HEADERS it has not written yet.
+    if (const auto error = check_opened(header.stream); error && error != Error::IdleStream)
+      return error;
     if (header.length != kRstStreamSize) return Error::FrameLengthWrong;
     streams_.reset(header.stream);
     return charge(resets_, limits_->resets, Error::ResetFlood, now);
