@@ -444,7 +444,7 @@ void Call::finish(const sy_grpc_status& status, sy_bytes message, sy_grpc_metada
   if (status.code != SY_GRPC_OK) {
     const auto known = status.code <= SY_GRPC_UNAUTHENTICATED;
     end_.code = known ? static_cast<grpc_status_code>(status.code) : GRPC_STATUS_UNKNOWN;
-    end_.message = switchyard::view(status.message);
+    end_.message = shortened(switchyard::view(status.message));
   } else if (!sends_stream()) {
     response_ = message_of(message);
   }

@@ -24,4 +24,17 @@ bool is_legal(const sy_grpc_metadata_entry& entry) noexcept {
   return std::ranges::all_of(view(entry.value), printable);
 }
 
+std::string_view shortened(std::string_view message) noexcept {
+  constexpr std::size_t kEncodedMax = 6 * 1024;
+  std::size_t encoded = 0;
+  std::size_t character = 0; // where the last one of UTF-8 has begun
+  for (std::size_t at = 0; at < message.size(); ++at) {
+    const auto byte = static_cast<unsigned char>(message[at]);
+    if ((byte & 0xc0U) != 0x80) character = at;
+    encoded += byte >= ' ' && byte <= '~' && byte != '%' ? 1 : 3;
+    if (encoded > kEncodedMax) return message.substr(0, character);
+  }
+  return message;
+}
+
 } // namespace switchyard::grpc

@@ -13,4 +13,9 @@ namespace switchyard::grpc {
 /// Source: gRPC's PROTOCOL-HTTP2.md, "Custom-Metadata".
 [[nodiscard]] bool is_legal(const sy_grpc_metadata_entry& entry) noexcept;
 
+/// As much of a status message as leaves room for the other trailers: a client of gRPC's C core
+/// takes 8 KiB of them, and ends its connection with all calls at more. Source: PROTOCOL-HTTP2.md,
+/// "Percent-Encoded".
+[[nodiscard]] std::string_view shortened(std::string_view message) noexcept;
+
 } // namespace switchyard::grpc

@@ -17,8 +17,8 @@ struct Limits {
   /// clients keep to what they are told. Twice Consul's 2048; 36 bytes each.
   std::size_t streams_max = 4096;
 
-  /// Bytes of a header block, HEADERS and CONTINUATIONs together, padding included. gRPC refuses
-  /// metadata above 8 KiB call by call; four times as much leaves it the chance to do so.
+  /// Bytes of a header block, HEADERS and CONTINUATIONs together, padding included. gRPC ends
+  /// a connection at metadata above 8 KiB; four times as much leaves it the chance to say so.
   std::size_t header_block_bytes_max = 32 * 1024;
 
   /// CONTINUATION frames of one header block. One after the usual 16 KiB completes the largest
