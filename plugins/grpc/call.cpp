@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <string>
 #include <utility>
 
@@ -255,12 +256,13 @@ void Call::release(std::uint32_t held) {
   if ((facts & kFinished) != 0 && (facts & kHoldsEnd) == 0) end();
 }
 
-void Call::describe(sy_grpc_call_info& info) {
+void Call::describe(sy_grpc_call_info& wanted) {
   std::call_once(described_, [this] { description_ = description(); });
   const auto& peer = *description_.peer;
+  sy_grpc_call_info info{};
+  info.struct_size = wanted.struct_size;
   info.external = external_ ? 1 : 0;
   info.tls = peer.tls ? 1 : 0;
-  info.reserved = 0;
   info.deadline = description_.deadline;
   info.method = to_c(incoming_.method());
   info.authority = to_c(incoming_.authority());
@@ -268,6 +270,7 @@ void Call::describe(sy_grpc_call_info& info) {
   info.server_name = to_c(peer.server_name);
   info.peer_names = to_c(peer.peer_names);
   info.metadata = {description_.metadata.data(), description_.metadata.size()};
+  std::memcpy(&wanted, &info, std::min<std::size_t>(wanted.struct_size, sizeof info));
 }
 
 Call::Description Call::description() const {

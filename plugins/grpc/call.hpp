@@ -98,7 +98,7 @@ private:
   ~Call() = default;
 
   // What the service does.
-  void describe(sy_grpc_call_info& info);
+  void describe(sy_grpc_call_info& wanted);
   sy_status send_metadata(sy_grpc_metadata metadata);
   sy_status send(sy_bytes message, sy_grpc_sent sent, void* context);
   sy_status receive(sy_grpc_received received, void* context);

@@ -206,6 +206,33 @@ TEST_F(GrpcCalls, CarriesAStatusWithDetails) {
   EXPECT_EQ(got.message, "");
 }
 
+TEST_F(GrpcCalls, ShortensAMessageThatWouldEndTheConnection) {
+  std::string umlauts;
+  while (umlauts.size() < 9000)
+    umlauts += "\xc3\xa4";
+  const std::pair<std::string, std::size_t> cases[] = {
+      {std::string(9000, 'a'), 6144}, {"abc" + umlauts, 3 + 2 * 1023}};
+  for (const auto& [message, kept] : cases) {
+    auto outcome = client->begin(kUnary, "");
+    finish(service.take().call, SY_GRPC_NOT_FOUND, message);
+    const auto status = outcome.get().status;
+    EXPECT_EQ(status.error_code(), StatusCode::NOT_FOUND);
+    EXPECT_EQ(status.error_message(), message.substr(0, kept));
+  }
+}
+
+TEST_F(GrpcCalls, DescribesNoMoreThanThereIsRoomFor) {
+  auto outcome = client->begin(kUnary, "");
+  auto* const call = service.take().call;
+  sy_grpc_call_info info{};
+  info.struct_size = offsetof(sy_grpc_call_info, authority);
+  call->api->describe(call, &info);
+  EXPECT_EQ(view(info.method), kUnary);
+  EXPECT_EQ(info.authority.data, nullptr);
+  finish(call, SY_GRPC_OK);
+  EXPECT_TRUE(outcome.get().status.ok());
+}
+
 TEST_F(GrpcCalls, CountsAnUnknownCodeAsUnknown) {
   auto outcome = client->begin(kUnary, "");
   finish(service.take().call, 77, "what");
