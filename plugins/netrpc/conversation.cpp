@@ -21,6 +21,10 @@ constexpr std::string_view kElsewhere = "No cluster leader: session shutdown";
 // What is dropped for a peer that takes too little; less says that something was done.
 constexpr std::size_t kSmallAnswer = 4096;
 
+// A caller in Go that gives up closes its stream, which is a half-close, and opens no window any
+// more. One that waits for its answer behind a half-close does.
+constexpr std::chrono::nanoseconds kAbandoned = std::chrono::seconds{1};
+
 /// Gives the memory of what is before `begin` back once that is the greater part. Only the rest is
 /// counted against the limits of a connection, and a peer can keep one byte of it for ever.
 void shed(std::vector<std::byte>& bytes, std::size_t& begin) {
@@ -64,6 +68,7 @@ void Conversation::receive(std::span<const std::byte> bytes) {
 
 void Conversation::receive_end() {
   peer_ended_ = true;
+  if (outgoing_) look_at_outgoing(outgoing_->moved + loop_.config.write_timeout);
   if (busy()) return;
   if (incoming_) {
     go_on();
@@ -245,7 +250,17 @@ void Conversation::send_whole(std::vector<std::byte> bytes) {
 
 void Conversation::begin_outgoing() {
   outgoing_ = std::make_unique<Outgoing>(*this);
-  loop_.deadlines.arm_after(outgoing_->overdue, loop_.config.write_timeout);
+  moved();
+}
+
+void Conversation::moved() {
+  outgoing_->moved = loop_.deadlines.now();
+  look_at_outgoing(outgoing_->moved + loop_.config.write_timeout);
+}
+
+void Conversation::look_at_outgoing(std::chrono::nanoseconds due) {
+  if (peer_ended_) due = std::min(due, loop_.deadlines.now() + kAbandoned);
+  loop_.deadlines.arm(outgoing_->overdue, due);
 }
 
 void Conversation::write_on() {
@@ -255,7 +270,7 @@ void Conversation::write_on() {
   out.begin += count;
   owner_.hold(0, -static_cast<std::ptrdiff_t>(count));
   if (out.begin < out.bytes.size()) {
-    if (count > 0) loop_.deadlines.arm_after(out.overdue, loop_.config.write_timeout);
+    if (count > 0) moved();
     return shed(out.bytes, out.begin);
   }
   release_outgoing();
@@ -317,16 +332,23 @@ void Conversation::release_outgoing() {
 /// What is overdue waits, or has waited, for the whole connection, which has a limit of its own,
 /// and not for the peer of this stream. Gives it as much time again.
 bool Conversation::waits_for_connection() {
-  const auto prolong = [this](Deadline& deadline, std::chrono::nanoseconds limit, bool waits) {
-    const auto now = loop_.deadlines.now();
-    const auto due = (waits ? now : owner_.last_unheard()) + limit;
-    if (due > now) loop_.deadlines.arm(deadline, due);
-    return due > now;
-  };
-  if (outgoing_ && !outgoing_->overdue.armed())
-    return prolong(outgoing_->overdue, loop_.config.write_timeout, owner_.has_window(stream_));
-  return incoming_ &&
-         prolong(incoming_->overdue, loop_.config.request_timeout, !owner_.may_begin(stream_));
+  if (outgoing_ && !outgoing_->overdue.armed()) return waits_for_window();
+  if (!incoming_) return false;
+  const auto now = loop_.deadlines.now();
+  const auto since = owner_.may_begin(stream_) ? owner_.last_unheard() : now;
+  const auto due = since + loop_.config.request_timeout;
+  if (due > now) loop_.deadlines.arm(incoming_->overdue, due);
+  return due > now;
+}
+
+bool Conversation::waits_for_window() {
+  const auto now = loop_.deadlines.now();
+  if (owner_.has_window(stream_)) outgoing_->moved = now;
+  std::chrono::nanoseconds limit = loop_.config.write_timeout;
+  if (peer_ended_ && owner_.is_crowded()) limit = std::min(limit, kAbandoned);
+  const auto due = std::max(outgoing_->moved, owner_.last_unheard()) + limit;
+  if (due > now) look_at_outgoing(due);
+  return due > now;
 }
 
 void Conversation::overdue(void* self) {

@@ -88,7 +88,8 @@ private:
     explicit Outgoing(Conversation& conversation);
 
     std::vector<std::byte> bytes;
-    std::size_t begin = 0; ///< bytes before it are put out
+    std::size_t begin = 0;            ///< bytes before it are put out
+    std::chrono::nanoseconds moved{}; ///< when the peer last had a window open
     Deadline overdue;
   };
 
@@ -96,6 +97,7 @@ private:
 
   [[nodiscard]] bool may_begin() const;
   [[nodiscard]] bool waits_for_connection();
+  [[nodiscard]] bool waits_for_window();
   std::size_t serve(std::span<const std::byte> bytes);
   [[nodiscard]] std::optional<std::size_t>
   body_size(const RequestHeader& header, std::span<const std::byte> body);
@@ -113,6 +115,8 @@ private:
   void send_whole(std::vector<std::byte> bytes);
   void send_header(std::uint64_t seq, std::string_view method);
   void begin_outgoing();
+  void moved();
+  void look_at_outgoing(std::chrono::nanoseconds due);
 
   Loop& loop_;
   StreamOwner& owner_;

@@ -202,6 +202,10 @@ bool MultiConnection::holds_answers() const noexcept {
   return held_output_ <= kHeldOutputMax + std::ptrdiff_t{loop().config.max_body_bytes};
 }
 
+bool MultiConnection::is_crowded() const noexcept {
+  return held_output_ >= kHeldOutputMax / 2;
+}
+
 void MultiConnection::settle(Conversation& conversation) {
   close_if_over(conversation.stream());
   end_turn();

@@ -37,6 +37,8 @@ private:
 
   [[nodiscard]] bool holds_answers() const noexcept override { return true; }
 
+  [[nodiscard]] bool is_crowded() const noexcept override { return false; }
+
   void work(std::ptrdiff_t) override {} // one request at a time
 
   // An answer waits for the connection alone, which has a limit of its own.

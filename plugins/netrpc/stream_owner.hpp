@@ -42,6 +42,9 @@ public:
   /// False when so much is held for the peer that not even the answer to a request should be.
   [[nodiscard]] virtual bool holds_answers() const noexcept = 0;
 
+  /// So much is held for the peer that requests of other streams will soon wait for that.
+  [[nodiscard]] virtual bool is_crowded() const noexcept = 0;
+
   /// Null when nobody counts them.
   [[nodiscard]] virtual std::shared_ptr<Orphans> orphans() { return nullptr; }
 

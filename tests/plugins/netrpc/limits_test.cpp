@@ -276,6 +276,37 @@ TEST_F(NetrpcLimits, ResetsAStreamWhosePeerOpensNoWindow) {
   EXPECT_TRUE(client.was_reset(stream));
 }
 
+TEST_F(NetrpcLimits, GivesAbandonedAnswersUpBeforeTheyHoldOthersBack) {
+  Endpoint endpoint;
+  offer("KVS.List", endpoint);
+  YamuxPeer client{open(kMulti)};
+  client.miserly = true;
+  const auto unread = [&](std::uint32_t size, bool closed) {
+    const auto stream = client.open(request(1, "KVS.List"));
+    reply(endpoint.take(), filler(size));
+    EXPECT_EQ(client.receive(stream, yamux::kWindow).size(), yamux::kWindow);
+    if (closed) client.finish(stream);
+    settle();
+    return stream;
+  };
+  const auto ping = [&] {
+    const auto stream = client.open(request(2, "Status.Ping"));
+    EXPECT_EQ(client.receive(stream, 40), response(2, "Status.Ping"));
+  };
+  const auto first = unread(1 << 20, true);
+  advance(5 * kSecond);
+  ping();
+  EXPECT_FALSE(client.was_reset(first)) << "it is in nobody's way";
+
+  const auto awaited = unread(9 << 20, false);
+  const auto second = unread(9 << 20, true);
+  advance(kSecond);
+  ping();
+  EXPECT_TRUE(client.was_reset(first));
+  EXPECT_TRUE(client.was_reset(second));
+  EXPECT_FALSE(client.was_reset(awaited));
+}
+
 TEST_F(NetrpcLimits, ResetsNoStreamWhoseWindowMayLieUnread) {
   Endpoint endpoint;
   offer("KVS.List", endpoint);
