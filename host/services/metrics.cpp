@@ -66,6 +66,8 @@ struct Metrics::State {
     prometheus::Family<prometheus::Counter>* counter = nullptr;
     prometheus::Family<prometheus::Gauge>* gauge = nullptr;
     std::size_t owners = 0;
+    std::string
+        declared; ///< what they call it: "a" with "b_total" is exposed as "a-b" with "total"
   };
 
   prometheus::Registry registry;
@@ -75,11 +77,13 @@ struct Metrics::State {
 
   sy_status declare(
       const void* owner,
-      std::string name,
+      std::string_view plugin,
+      std::string_view declared,
       bool counter,
       std::string_view help,
       sy_metric** metric) {
     if (metric == nullptr || help.size() > kHelpMax) return SY_INVALID;
+    auto name = exposed_name(plugin, declared);
     if (name.starts_with(kHostPrefix)) return SY_EXISTS;
     const std::lock_guard lock{mutex};
     const auto owned = [&](const auto& known) { return known->owner == owner; };
@@ -89,7 +93,9 @@ struct Metrics::State {
     }
 
     auto made = std::make_unique<sy_metric>();
-    auto& shared = names[name]; // of one kind: valid_name() tells counters by their end
+    auto& shared = names[name];
+    if (shared.owners != 0 && shared.declared != declared) return SY_EXISTS;
+    shared.declared = declared; // and so of one kind: valid_name() tells counters by their end
     if (counter) {
       shared.counter =
           &prometheus::BuildCounter().Name(name).Help(help_line(help)).Register(registry);
@@ -129,7 +135,7 @@ sy_status Metrics::declare_counter(
     std::string_view help,
     sy_metric** metric) {
   if (!valid_name(name, true)) return SY_INVALID;
-  return state_->declare(owner, exposed_name(plugin, name), true, help, metric);
+  return state_->declare(owner, plugin, name, true, help, metric);
 }
 
 sy_status Metrics::declare_gauge(
@@ -139,7 +145,7 @@ sy_status Metrics::declare_gauge(
     std::string_view help,
     sy_metric** metric) {
   if (!valid_name(name, false)) return SY_INVALID;
-  return state_->declare(owner, exposed_name(plugin, name), false, help, metric);
+  return state_->declare(owner, plugin, name, false, help, metric);
 }
 
 void Metrics::withdraw(const void* owner) {

@@ -17,7 +17,8 @@ typedef struct sy_metrics {
   uint32_t struct_size;
   uint32_t reserved;
 
-  /* A number that only rises. SY_INVALID for a bad name, SY_BUSY after init(). [control] */
+  /* A number that only rises. SY_INVALID for a bad name, SY_BUSY after init(), SY_EXISTS when the
+   * name with its prefix is taken, perhaps by another plugin. [control] */
   sy_status (*counter)(const sy_host* host, sy_string name, sy_string help, sy_metric** metric);
 
   /* A number that rises and falls. [control] */

@@ -120,6 +120,15 @@ TEST(Metrics, BelongToTheirOwner) {
   EXPECT_THAT(metrics.text(), Not(HasSubstr("switchyard_p_a_total")));
 }
 
+TEST(Metrics, AreNotSharedWithAPluginWhoseNameIsLonger) {
+  Metrics metrics;
+  const int owners[] = {1, 2};
+  sy_metric* metric = nullptr;
+  ASSERT_EQ(metrics.declare_counter(&owners[0], "a", "b_c_total", "", &metric), SY_OK);
+  EXPECT_EQ(metrics.declare_counter(&owners[1], "a-b", "c_total", "", &metric), SY_EXISTS);
+  EXPECT_EQ(metrics.declare_gauge(&owners[1], "a-b-c", "total", "", &metric), SY_EXISTS);
+}
+
 TEST(Metrics, ForgetWhatAnOwnerHasAddedToAGauge) {
   Metrics metrics;
   const int owners[] = {1, 2};
