@@ -219,6 +219,16 @@ struct Journal::State {
     BOOST_ASSERT(registration.bound.empty());
   }
 
+  void end_soon(const Registrations& of, std::uint32_t which) {
+    for (const auto& registration : of) {
+      if (registration->calls == 0) continue;
+      for (const auto& registrar : registrars_of(registration->id)) {
+        if (registrar.table->end_soon != nullptr)
+          registrar.table->end_soon(registrar.provider, registration.get(), which);
+      }
+    }
+  }
+
   /// Removes all of `leaving`, to `ended`; those with a call still running at the limit to `stuck`,
   /// and their keys are returned.
   std::vector<std::string> remove(const Registrations& leaving, Registrations& ended) {
@@ -227,11 +237,17 @@ struct Journal::State {
       registration->leaving = true;
     }
 
-    std::unique_lock lock{quiescence.mutex};
+    // This is the thread on which a drain would ask them.
     const auto running = [](const auto& registration) { return registration->calls != 0; };
-    quiescence.wait_until(
-        lock, Clock::now() + removal_limit, [&] { return std::ranges::none_of(leaving, running); });
+    for (const auto which : {SY_END_LASTING, SY_END_ALL}) {
+      end_soon(leaving, which);
+      std::unique_lock lock{quiescence.mutex};
+      quiescence.wait_until(lock, Clock::now() + removal_limit / 2, [&] {
+        return std::ranges::none_of(leaving, running);
+      });
+    }
 
+    const std::lock_guard lock{quiescence.mutex};
     std::vector<std::string> keys;
     for (const auto& registration : leaving) {
       const auto still = running(registration);
@@ -361,13 +377,7 @@ std::vector<std::string> Journal::exchange_anyhow(const void* before, const void
 }
 
 void Journal::end_soon(const void* owner, std::uint32_t which) {
-  for (const auto& registration : state_->select([&](const auto& r) { return r.owner == owner; })) {
-    if (registration->calls == 0) continue;
-    for (const auto& registrar : state_->registrars_of(registration->id)) {
-      if (registrar.table->end_soon != nullptr)
-        registrar.table->end_soon(registrar.provider, registration.get(), which);
-    }
-  }
+  state_->end_soon(state_->select([&](const auto& r) { return r.owner == owner; }), which);
 }
 
 sy_status Journal::add(

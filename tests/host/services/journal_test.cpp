@@ -312,6 +312,21 @@ TEST(Journal, SaysWhatAProviderDoesNotTake) {
   EXPECT_THAT(journal.remove_all(this), IsEmpty());
 }
 
+TEST(Journal, AsksTheCallsThatARemovalWaitsForToEnd) {
+  Journal journal{0s};
+  Endpoints endpoints;
+  sy_registration* registration = nullptr;
+  EXPECT_THAT(journal.attach(kId, &Endpoints::kTable, &endpoints), IsEmpty());
+  ASSERT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_OK);
+  ASSERT_EQ(Journal::enter(registration), SY_OK);
+
+  EXPECT_FALSE(Journal::remove(registration));
+  EXPECT_THAT(
+      endpoints.told,
+      ElementsAre(Pair(registration, SY_END_LASTING), Pair(registration, SY_END_ALL)));
+  Journal::leave(registration);
+}
+
 TEST(Journal, LetsARegistrantRemoveWhatTheHostHasRemoved) {
   Journal journal{60s};
   Endpoints endpoints;
