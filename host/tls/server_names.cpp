@@ -27,6 +27,7 @@ Bio open(std::string_view pem) {
   return Bio{BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))};
 }
 
+/// None when one of them is damaged.
 std::vector<Certificate> read_certificates(std::string_view pem) {
   std::vector<Certificate> certificates;
   const auto text = open(pem);
@@ -34,7 +35,9 @@ std::vector<Certificate> read_certificates(std::string_view pem) {
     decode_extensions(next.get());
     certificates.push_back(std::move(next));
   }
-  ERR_clear_error(); // the end of the text is reported as an error
+  // The end of the text is reported as an error too.
+  if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) certificates.clear();
+  ERR_clear_error();
   return certificates;
 }
 

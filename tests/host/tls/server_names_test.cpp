@@ -188,6 +188,9 @@ TEST_F(ServerNamesTest, SaysWhichPemIsWrong) {
   EXPECT_EQ(
       sentence(certificate, other, "", Clients::Any), "the key is that of another certificate");
   EXPECT_EQ(sentence(certificate, key, "", Clients::Verified), "who signs clients is no PEM");
+  const auto damaged = certificate + certificate.substr(0, 200) + '\n' + certificate;
+  EXPECT_EQ(sentence(damaged, key, "", Clients::Any), "the certificate is no PEM");
+  EXPECT_EQ(sentence(certificate, key, damaged, Clients::Verified), "who signs clients is no PEM");
   plugin.issue("weak", "weak.example", "secp112r1");
   EXPECT_EQ(
       sentence(
