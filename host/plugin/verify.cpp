@@ -97,6 +97,8 @@ std::optional<std::string_view> sought_beside(const ElfFile& file) {
   for (const auto library : file.needed) {
     if (!is_platform_library(library) && (any || begins_at_origin(library))) return library;
   }
+  const auto opens = [](std::string_view name) { return name == "dlopen" || name == "dlmopen"; };
+  if (any && std::ranges::any_of(file.imported, opens)) return "what it gives to dlopen()";
   return std::nullopt;
 }
 

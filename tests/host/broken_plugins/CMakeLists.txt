@@ -44,6 +44,7 @@ protobuf_generate(TARGET fixture_full_protobuf PROTOS ${CMAKE_CURRENT_BINARY_DIR
 target_link_libraries(fixture_full_protobuf PRIVATE protobuf::libprotobuf)
 fixture(private_library)
 fixture(library_beside)
+fixture(opens_beside OPENS_LIBRARY)
 fixture(missing_library MISSING_LIBRARY)
 fixture(newer_glibc MISSING_LIBRARY)
 fixture(brings_platform MISSING_LIBRARY)
@@ -155,7 +156,7 @@ foreach(target fixture_private_library fixture_library_beside)
   target_link_options(${target} PRIVATE -Wl,--no-as-needed)
   target_link_libraries(${target} PRIVATE fixture_own)
 endforeach()
-set_target_properties(fixture_library_beside fixture_needs_platform PROPERTIES BUILD_RPATH "$ORIGIN/../lib")
+set_target_properties(fixture_library_beside fixture_opens_beside fixture_needs_platform PROPERTIES BUILD_RPATH "$ORIGIN/../lib")
 
 switchyard_test(broken_plugins_test
   SOURCES broken_plugins_test.cpp probe_main.cpp

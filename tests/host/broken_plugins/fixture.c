@@ -5,6 +5,7 @@
 #include <switchyard/plugin.h>
 #include <switchyard/threads.h>
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -221,6 +222,8 @@ static sy_status check_config(sy_string config, sy_error* error) {
 #endif
 #if defined(MISSING_LIBRARY)
   (void)function_of_a_library_that_is_not_installed();
+#elif defined(OPENS_LIBRARY)
+  (void)dlopen("libof_its_own.so", RTLD_NOW);
 #elif defined(MISSING_SYMBOL)
   (void)no_such_function();
 #elif defined(STATIC_TLS)
