@@ -91,7 +91,7 @@ typedef struct sy_connection_api {
       void* context);
 
   /* Half-closes: the peer reads to the end, this side can still read. After it no write; one that
-   * is in flight ends first. If bytes were left of the last, a peer under TLS sees a break. */
+   * is in flight ends first. If bytes were left of the last, a peer under TLS may see a break. */
   sy_status (*shutdown_write)(sy_connection* connection);
 
   /* Makes operations in flight finish with SY_CANCELLED. Without one, does nothing. */
