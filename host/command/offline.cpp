@@ -36,8 +36,9 @@ Forecast forecast(const Config& config) {
 
   struct stat found {};
 
-  if (::stat(file.c_str(), &found) != 0) return {std::move(configured), {}};
-  if (found.st_uid != ::geteuid()) { // root is not to run what the server's user can write
+  const auto is_root = ::geteuid() == 0; // and so perhaps not who serves
+  if (is_root && ::stat(file.c_str(), &found) != 0) return {std::move(configured), {}};
+  if (is_root && found.st_uid != 0) { // it is not to run what the server's user can write
     return {
         std::move(configured),
         {"versions that " + file + " may put in the place of these are judged for user " +

@@ -129,7 +129,8 @@ void handle(int signal, siginfo_t* info, void* context) {
 
 bool install_crash_box(const std::string& file, bool journal) {
   priority = journal ? "<2>" : "";
-  const int made = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  const int made =
+      ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
   static_cast<void>(::fallocate(made, FALLOC_FL_KEEP_SIZE, 0, kRecordMax)); // the disk may fill
   if (const int old = record.exchange(made); old >= 0) ::close(old);
   process = ::getpid();

@@ -90,6 +90,7 @@ struct Instance::State {
   std::string why;
   std::string forced;
   std::string unwell;
+  bool lacks_key = false;
   bool lost = false;
   bool retained = false;
   std::string must_stay;   ///< why a provider may yet read what it has registered; empty: none
@@ -359,6 +360,8 @@ OrRefusal<void> Instance::verify() {
       s.config.name,
       {s.path, copy.bytes(), s.file->sha256(), s.file->signature()},
       {s.config.sha256, s.place(), s.config.trusted_keys});
+  s.lacks_key = !trusted && (trusted.error().code == SignatureWrong ||
+                             trusted.error().code == SignatureMissing);
   auto verified = trusted ? verify_plugin(s.config.name, s.path, copy.bytes(), s.config.isolation)
                           : OrRefusal<VerifiedPlugin>{trusted.error()};
   if (verified) {
@@ -538,6 +541,10 @@ void Instance::stand_aside() noexcept {
   BOOST_ASSERT(state_->state == PluginState::Serving || state_->state == PluginState::Quiesced);
   state_->services->serves = false;
   if (state_->state == PluginState::Serving) state_->state = PluginState::Warm;
+}
+
+bool Instance::lacks_key() const noexcept {
+  return state_->lacks_key;
 }
 
 void Instance::take_signature(std::string signature) {

@@ -248,6 +248,7 @@ public:
 
   [[nodiscard]] PluginState state() const noexcept;
   [[nodiscard]] const std::string& why() const noexcept; ///< of Failed and Retained, else empty
+  [[nodiscard]] bool lacks_key() const noexcept;         ///< it has failed for no key has signed it
   [[nodiscard]] bool code_stays() const noexcept; ///< for good: it is Retained, or Failed that way
   [[nodiscard]] const PluginOrigin& origin() const noexcept;
   [[nodiscard]] const std::string& name() const noexcept;    ///< in plugins.toml

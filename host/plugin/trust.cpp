@@ -37,8 +37,8 @@ int no_password(char*, int, int, void* asked) {
 
 using ReadPem = EVP_PKEY* (*)(std::FILE*, EVP_PKEY**, pem_password_cb*, void*);
 
-/// All of the file, one at least. Does not wait for somebody to write into a pipe; who can write a
-/// public key decides what runs.
+/// All of Ed25519 in the file, one at least. Does not wait for somebody to write into a pipe; who
+/// can write a public key decides what runs.
 boost::system::result<std::vector<Key>, std::string>
 read_keys(const std::string& path, ReadPem read, const char* kind) {
   const int opened = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
@@ -61,9 +61,9 @@ read_keys(const std::string& path, ReadPem read, const char* kind) {
   if (keys.empty() && encrypted)
     return std::string{"it is encrypted, and only \"openssl pkeyutl\" asks for a password"};
   if (keys.empty()) return std::string{"it holds no "} + kind + " key in PEM";
-  for (const auto& key : keys) {
-    if (EVP_PKEY_get_id(key.get()) != EVP_PKEY_ED25519) return std::string{"it is no Ed25519 key"};
-  }
+  std::erase_if(
+      keys, [](const Key& key) { return EVP_PKEY_get_id(key.get()) != EVP_PKEY_ED25519; });
+  if (keys.empty()) return std::string{"it is no Ed25519 key"};
   return keys;
 }
 

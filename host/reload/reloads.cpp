@@ -122,6 +122,7 @@ private:
   Fault verify(const PluginConfig& wanted, bool changed);
   std::string why_it_stays(const Generations& known, const PluginConfig& wanted);
   [[nodiscard]] PluginConfig with_the_keys_of(const PluginConfig& wanted) const;
+  [[nodiscard]] bool is_not_helped(const Generations& known, const PluginConfig& wanted) const;
   [[nodiscard]] bool runs_as_it_does(const Generations& known, const PluginConfig& wanted) const;
   [[nodiscard]] PluginConfig settled(PluginConfig wanted) const;
   [[nodiscard]] std::string why_untrusted(const PluginConfig& wanted) const;
@@ -316,7 +317,7 @@ Reloads::Reload::Fault Reloads::Reload::verify(const PluginConfig& wanted, bool 
     return next_.at(wanted.place) + ": " + why;
   }
   if (known != nullptr && known->serving().state() != PluginState::Serving &&
-      (!changed || with_the_keys_of(wanted) == wanted)) { // a key is to be withdrawn all the same
+      (!changed || is_not_helped(*known, wanted))) {
     warnings_.push_back(
         "plugin " + wanted.name + " does not serve; \"switchyard plugin swap " + wanted.name +
         (wanted.swapped.empty() ? "" : ' ' + wanted.swapped) +
@@ -390,6 +391,13 @@ PluginConfig Reloads::Reload::with_the_keys_of(const PluginConfig& wanted) const
   auto now = *std::ranges::find(config().plugins, wanted.name, &PluginConfig::name);
   now.trusted_keys = wanted.trusted_keys;
   return now;
+}
+
+/// It does not serve, and only its keys change, not to one that it has lacked. A key is to be
+/// withdrawn all the same.
+bool Reloads::Reload::is_not_helped(const Generations& known, const PluginConfig& wanted) const {
+  if (with_the_keys_of(wanted) != wanted) return false;
+  return !known.serving().lacks_key() || !refusal_of_file(wanted).empty();
 }
 
 /// Its table has other keys, or names or pins what was swapped in. Then it needs no new generation,

@@ -169,7 +169,7 @@ void revert(const SwapSurroundings& around, Generations& plugin) {
 void commit(
     const SwapSurroundings& around, Generations& plugin, const Instance* before, bool rolled_back) {
   put_in_place(
-      around, plugin, around.records.committed(plugin, before, around.config.host, rolled_back));
+      around, plugin, around.records.committed(plugin, before, around.config, rolled_back));
 }
 
 } // namespace switchyard::host

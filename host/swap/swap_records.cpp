@@ -87,10 +87,16 @@ std::string configured_sha256(
   return {};
 }
 
-/// The same by what `file` says now, which no reload may have read yet.
-std::string next_configured_sha256(const std::string& file, std::string_view plugin) {
+/// What `file` says now, which no reload may have read yet.
+std::optional<Config> next_config(const std::string& file) {
   if (std::error_code none; fs::is_other(file, none)) return {}; // a pipe would keep this thread
-  const auto next = load(file);
+  auto next = load(file);
+  return next ? std::optional{*std::move(next)} : std::nullopt;
+}
+
+/// As configured_sha256(), by that.
+std::string next_configured_sha256(const std::string& file, std::string_view plugin) {
+  const auto next = next_config(file);
   if (!next) return {};
   const auto table = std::ranges::find(next->plugins, plugin, &PluginConfig::name);
   return table == next->plugins.end() ? std::string{} : configured_sha256(next->host, *table);
@@ -159,10 +165,10 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
   std::error_code ec;
   SwapRecords opened{fs::absolute(data_dir, ec).lexically_normal().native()};
   const auto file = opened.data_dir_ + "/swapped.json";
-  for (const auto& name : {file, opened.data_dir_ + "/kept"}) {
+  for (const auto& name : {file, opened.data_dir_ + "/kept", opened.data_dir_ + "/crash"}) {
     const auto owner = owner_of(name);
     if (!owner || is_ours(owner)) continue;
-    return name + ", which is about what plugin swap has brought, belongs to user " +
+    return name + ", which has a say in what is started, belongs to user " +
            std::to_string(*owner) + ": remove it, unless this server has made it under that user";
   }
   const auto text = read_file(file);
@@ -407,18 +413,18 @@ std::string SwapRecords::exchange_undone(std::string_view plugin, std::string ve
 }
 
 std::string SwapRecords::committed(
-    const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back) {
+    const Generations& plugin, const Instance* before, const Config& config, bool rolled_back) {
   untried_.erase(plugin.name());
   unused_.erase(plugin.name());
   const auto& serving = plugin.serving();
-  const auto configured = configured_sha256(host, plugin.config(), {&serving, before});
+  const auto configured = configured_sha256(config.host, plugin.config(), {&serving, before});
   const auto known = records_.find(plugin.name());
   // Where nothing served, the version in use may have failed at the start.
   const auto again = before != nullptr ? before->sha256() == serving.sha256()
                                        : known != records_.end() &&
                                              in_use(known->second).sha256 == serving.sha256();
   if (again) {
-    committed_again(serving, configured);
+    committed_again(plugin, configured, config.file);
   } else {
     const auto copied = known != records_.end() && known->second.on_trial && owed_.empty();
     SwapRecord record{
@@ -435,9 +441,7 @@ std::string SwapRecords::committed(
       record.before = in_use(known->second);
       record.before->configured = record.before->sha256 == configured;
     }
-    for (auto& [copy, original] : owed_) { // the operator may have signed it since on_trial()
-      if (copied && !is_gone(copy + ".sig")) original.signature.clear();
-    }
+    spare_signatures(plugin.config(), config.file, copied);
     records_[plugin.name()] = std::move(record);
     save();
   }
@@ -446,12 +450,15 @@ std::string SwapRecords::committed(
 
 /// The same bytes may have come with another signature, or by name while the file that plugins.toml
 /// names is another by now: then they are to stay. Not so for a user that was restarted.
-void SwapRecords::committed_again(const Instance& serving, std::string_view configured) {
+void SwapRecords::committed_again(
+    const Generations& generations, std::string_view configured, const std::string& file) {
+  const auto& serving = generations.serving();
   const auto& plugin = serving.name();
   const auto is_configured = serving.sha256() == configured;
   const auto to_stay = !is_configured && serving.origin().on_command && !serving.origin().copy;
   if (!to_stay && !records_.contains(plugin)) return;
   const auto version = keep(serving, configured);
+  spare_signatures(generations.config(), file, false);
   auto& record =
       records_.try_emplace(plugin, SwapRecord{.now = version, .before = {}}).first->second;
   record.undone.clear();
@@ -459,6 +466,22 @@ void SwapRecords::committed_again(const Instance& serving, std::string_view conf
   if (to_stay && record.quarantined) record = {.now = version, .before = {}};
   if (to_stay) record.now.configured = false;
   save();
+}
+
+/// The operator may have signed copies in the window, for keys that only `file` names yet. Such a
+/// signature stays if the next start takes it, and either not the generation's own, or that is
+/// known to be the older one: on_trial() has `copied` it.
+void SwapRecords::spare_signatures(PluginConfig plugin, const std::string& file, bool copied) {
+  plugin.sha256.clear();
+  for (auto& [copy, original] : owed_) {
+    const auto beside = signature_of({plugin.name, copy, {}});
+    if (!beside || beside->empty() || *beside == original.signature) continue;
+    if (const auto next = next_config(file)) plugin.trusted_keys = next->host.trusted_keys;
+    const auto is_taken = [&, &staged = original.staged](const std::string& signature) {
+      return judge_library({plugin.name, staged, {}, signature}, plugin).has_value();
+    };
+    if (is_taken(*beside) && (copied || !is_taken(original.signature))) original.signature.clear();
+  }
 }
 
 OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {

@@ -97,7 +97,7 @@ public:
   /// the operator may have `rolled_back`. Returns what is in the place of the plugin's library now:
   /// a path, or "" when plugins.toml holds.
   [[nodiscard]] std::string committed(
-      const Generations& plugin, const Instance* before, const HostConfig& host, bool rolled_back);
+      const Generations& plugin, const Instance* before, const Config& config, bool rolled_back);
 
   /// The copy of the version before the one that is in use, or that has failed at the start. One
   /// that is not what it was, or gone, is forgotten.
@@ -150,7 +150,9 @@ private:
   KeptVersion
   keep_outgoing(const Instance& generation, const PluginConfig& table, std::string_view configured);
   void discard(std::string_view plugin);
-  void committed_again(const Instance& serving, std::string_view configured);
+  void committed_again(
+      const Generations& generations, std::string_view configured, const std::string& file);
+  void spare_signatures(PluginConfig plugin, const std::string& file, bool copied);
   [[nodiscard]] bool goes_back(const Instance& serving) const;
   [[nodiscard]] std::string plugin_in_place(std::string_view plugin) const;
   [[nodiscard]] std::string source_of(const Instance& generation) const;

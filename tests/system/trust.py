@@ -73,15 +73,42 @@ class Trust(VersionCase):
         self.window = "1h"
         self.sign_all_with_a_new_key()
         process = self.start()
+        for same_bytes in False, True:
+            self.ask("plugin", "swap", "swapped", self.other)
+            after = self.plugin()["sha256"]
+            key, _ = self.trust_a_new_key()
+            for file in [self.other, *self.directory.glob("data/kept/*.so")]:
+                command("plugin", "sign", file, "--key", key)
+            process.stop()
+            process = self.start()
+            self.assertEqual(self.plugin()["sha256"], after, same_bytes)
+        self.ask("plugin", "rollback", "swapped")
+        process.stop()
+
+    def test_unless_no_start_would_take_that(self):
+        self.window = "1h"
+        self.sign_all_with_a_new_key()
+        process = self.start()
         self.ask("plugin", "swap", "swapped", self.other)
         after = self.plugin()["sha256"]
-        key, _ = self.trust_a_new_key()
+        (self.directory / "later").mkdir()
+        key, _ = key_pair(self.directory / "later")
         for file in self.directory.glob("data/kept/*.so"):
             command("plugin", "sign", file, "--key", key)
         process.stop()
         process = self.start()
         self.assertEqual(self.plugin()["sha256"], after)
-        self.ask("plugin", "rollback", "swapped")
+        process.stop()
+
+    def test_a_key_that_a_plugin_has_lacked_brings_it_up(self):
+        self.sign_all_with_a_new_key()
+        its = (self.directory / "trusted.pem").rename(self.directory / "its.pem")
+        _, other = key_pair(self.directory)
+        self.write(host={"on_plugin_failure": "continue", "trusted_keys": [str(other)]})
+        process = self.start()
+        self.write(host={"on_plugin_failure": "continue", "trusted_keys": [str(other), str(its)]})
+        self.ask("reload")
+        self.assertEqual(self.says(), b"good\n")
         process.stop()
 
     def test_a_signature_that_cannot_be_read_costs_no_version(self):
@@ -127,15 +154,15 @@ class Trust(VersionCase):
         precious = self.directory / "data/raft/log"
         precious.parent.mkdir()
         precious.touch()
-        kept, records = self.directory / "data/kept", self.directory / "data/swapped.json"
+        kept = self.directory / "data/kept"
         kept.symlink_to("raft")
         os.lchown(kept, 65534, 65534)
         self.assertIn("cannot be made", self.ask("plugin", "swap", "swapped", self.other))
         process.stop()
         self.assertEqual(list(precious.parent.iterdir()), [precious])
-        for name in kept, records:
-            self.assertRegex(command("serve", "--config", self.file, expected=1), f"{name}, .* belongs to user 65534")
-            name.rename(records)
+        for name in "kept", "swapped.json", "crash":
+            kept = kept.rename(kept.with_name(name))
+            self.assertRegex(command("serve", "--config", self.file, expected=1), f"{kept}, .* belongs to user 65534")
 
     def test_a_swapped_version_takes_its_new_signature_along(self):
         self.sign_all_with_a_new_key()

@@ -81,7 +81,7 @@ TEST_F(Trust, TakesAKnownHashOnlyForTheSameBytes) {
 TEST_F(Trust, Table) {
   const auto key = file("key.pem", kPublic);
   const auto other = file("other.pem", kOtherPublic);
-  const auto both = file("both.pem", std::string{kOtherPublic} + kPublic);
+  const auto both = file("both.pem", std::string{kOtherPublic} + kEllipticPublic + kPublic);
   const auto good = *sign(std::as_bytes(std::span{kBytes}), file("private.pem", kPrivate));
   auto bad = good;
   bad[40] = static_cast<char>(bad[40] ^ 1);
@@ -111,7 +111,7 @@ TEST_F(Trust, Table) {
            "sha256, and its file, by a reload alone"},
       {"signed", good, {"", "", {key}}, kBytes, ""},
       {"signed by one of them", good, {"", "", {other, key}}, kBytes, ""},
-      {"by the second of a file", good, {"", "", {both}}, kBytes, ""},
+      {"by the last of a file", good, {"", "", {both}}, kBytes, ""},
       {"signed and pinned otherwise",
        good,
        {pin, "p:1", {key}},
