@@ -230,22 +230,23 @@ struct Journal::State {
   }
 
   /// Removes all of `leaving`, to `ended`; those with a call still running at the limit to `stuck`,
-  /// and their keys are returned.
-  std::vector<std::string> remove(const Registrations& leaving, Registrations& ended) {
+  /// and their keys are returned. Calls are `asked` to end only for a registrant that removes by
+  /// itself: one that the host has given up may hang whoever calls it.
+  std::vector<std::string> remove(const Registrations& leaving, Registrations& ended, bool asked) {
     for (const auto& registration : leaving) {
       unbind_from_all(*registration);
       registration->leaving = true;
     }
 
-    // This is the thread on which a drain would ask them.
     const auto running = [](const auto& registration) { return registration->calls != 0; };
     for (const auto which : {SY_END_LASTING, SY_END_ALL}) {
-      end_soon(leaving, which);
+      if (asked) end_soon(leaving, which);
       std::unique_lock lock{quiescence.mutex};
       quiescence.wait_until(lock, Clock::now() + removal_limit / 2, [&] {
         return std::ranges::none_of(leaving, running);
       });
     }
+    if (asked) end_soon(leaving, SY_END_NOW);
 
     const std::lock_guard lock{quiescence.mutex};
     std::vector<std::string> keys;
@@ -437,7 +438,7 @@ bool Journal::remove(sy_registration* registration) {
   }
   State::Registrations ended;
   const auto leaving = state.select([&](const auto& each) { return &each == registration; });
-  return state.remove(leaving, ended).empty();
+  return state.remove(leaving, ended, true).empty(); // it keeps the thread on which a drain asks
 }
 
 void Journal::wait_for_stuck(const sy_registration& registration) {
@@ -453,7 +454,7 @@ std::vector<std::string> Journal::remove_all(const void* owner) {
     state_->closed.push_back(owner);
   }
   const auto all = state_->select([&](const auto& r) { return r.owner == owner; });
-  return state_->remove(all, state_->withdrawn);
+  return state_->remove(all, state_->withdrawn, false);
 }
 
 void Journal::forget(const void* owner) {

@@ -66,8 +66,7 @@ struct Metrics::State {
     prometheus::Family<prometheus::Counter>* counter = nullptr;
     prometheus::Family<prometheus::Gauge>* gauge = nullptr;
     std::size_t owners = 0;
-    std::string
-        declared; ///< what they call it: "a" with "b_total" is exposed as "a-b" with "total"
+    std::string declared; ///< "b_total" of plugin "a" would be exposed as "total" of "a-b" is
   };
 
   prometheus::Registry registry;

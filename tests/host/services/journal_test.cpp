@@ -323,7 +323,17 @@ TEST(Journal, AsksTheCallsThatARemovalWaitsForToEnd) {
   EXPECT_FALSE(Journal::remove(registration));
   EXPECT_THAT(
       endpoints.told,
-      ElementsAre(Pair(registration, SY_END_LASTING), Pair(registration, SY_END_ALL)));
+      ElementsAre(
+          Pair(registration, SY_END_LASTING),
+          Pair(registration, SY_END_ALL),
+          Pair(registration, SY_END_NOW)));
+  Journal::leave(registration);
+
+  endpoints.told.clear();
+  ASSERT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_OK);
+  ASSERT_EQ(Journal::enter(registration), SY_OK);
+  EXPECT_THAT(journal.remove_all(this), ElementsAre("KV.Get"));
+  EXPECT_THAT(endpoints.told, IsEmpty()) << "the host may have given the registrant up";
   Journal::leave(registration);
 }
 
