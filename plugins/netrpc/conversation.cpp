@@ -22,8 +22,9 @@ constexpr std::string_view kElsewhere = "No cluster leader: session shutdown";
 constexpr std::size_t kSmallAnswer = 4096;
 
 // A caller in Go that gives up closes its stream, which is a half-close, and opens no window any
-// more. One that waits for its answer behind a half-close does.
-constexpr std::chrono::nanoseconds kAbandoned = std::chrono::seconds{1};
+// more. One that waits for its answer behind a half-close does, once it has read what lay in the
+// socket.
+constexpr std::chrono::nanoseconds kAbandoned = std::chrono::seconds{5};
 
 /// Gives the memory of what is before `begin` back once that is the greater part. Only the rest is
 /// counted against the limits of a connection, and a peer can keep one byte of it for ever.

@@ -294,13 +294,13 @@ TEST_F(NetrpcLimits, GivesAbandonedAnswersUpBeforeTheyHoldOthersBack) {
     EXPECT_EQ(client.receive(stream, 40), response(2, "Status.Ping"));
   };
   const auto first = unread(1 << 20, true);
-  advance(5 * kSecond);
+  advance(10 * kSecond);
   ping();
   EXPECT_FALSE(client.was_reset(first)) << "it is in nobody's way";
 
   const auto awaited = unread(9 << 20, false);
   const auto second = unread(9 << 20, true);
-  advance(kSecond);
+  advance(5 * kSecond);
   ping();
   EXPECT_TRUE(client.was_reset(first));
   EXPECT_TRUE(client.was_reset(second));
