@@ -393,11 +393,14 @@ PluginConfig Reloads::Reload::with_the_keys_of(const PluginConfig& wanted) const
   return now;
 }
 
-/// It does not serve, and only its keys change, not to one that it has lacked. A key is to be
-/// withdrawn all the same.
+/// It does not serve, and only its keys change. It is tried again when it gets one that it has
+/// lacked, unless another is withdrawn: that is not to fail with it.
 bool Reloads::Reload::is_not_helped(const Generations& known, const PluginConfig& wanted) const {
   if (with_the_keys_of(wanted) != wanted) return false;
-  return !known.serving().lacks_key() || !refusal_of_file(wanted).empty();
+  const auto& keys = wanted.trusted_keys;
+  const auto stays = [&](const auto& key) { return std::ranges::find(keys, key) != keys.end(); };
+  const auto withdraws = !keys.empty() && !std::ranges::all_of(config().host.trusted_keys, stays);
+  return withdraws || !known.serving().lacks_key() || !refusal_of_file(wanted).empty();
 }
 
 /// Its table has other keys, or names or pins what was swapped in. Then it needs no new generation,

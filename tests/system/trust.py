@@ -106,7 +106,10 @@ class Trust(VersionCase):
         _, other = key_pair(self.directory)
         self.write(host={"on_plugin_failure": "continue", "trusted_keys": [str(other)]})
         process = self.start()
-        self.write(host={"on_plugin_failure": "continue", "trusted_keys": [str(other), str(its)]})
+        third = self.install(other, "third.pem")
+        self.write(host={"on_plugin_failure": "continue", "trusted_keys": [str(its)]})
+        self.assertIn("does not serve", self.ask("reload"))  # a key goes, whatever would become of it
+        self.write(host={"on_plugin_failure": "continue", "trusted_keys": [str(its), str(third)]})
         self.ask("reload")
         self.assertEqual(self.says(), b"good\n")
         process.stop()
