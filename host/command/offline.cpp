@@ -5,6 +5,7 @@
 #include <host/check/scratch.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/plugin/plugin_set.hpp>
+#include <host/plugin/staging.hpp>
 #include <host/swap/swap_records.hpp>
 
 #include <boost/json/object.hpp>
@@ -44,6 +45,7 @@ Forecast forecast(const Config& config) {
         {"versions that " + file + " may put in the place of these are judged for user " +
          std::to_string(found.st_uid) + " only"}};
   }
+  if (!StagingDirectory::judge(config.host.data_dir)) return {std::move(configured), {}}; // said
   auto records = SwapRecords::open(config.host.data_dir);
   if (!records) {
     configured.push_back(records.error());
