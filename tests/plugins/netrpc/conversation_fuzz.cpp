@@ -32,6 +32,8 @@ public:
 
   [[nodiscard]] bool holds_answers() const noexcept override { return true; }
 
+  [[nodiscard]] bool is_crowded() const noexcept override { return false; }
+
   [[nodiscard]] bool has_window(std::uint32_t) override { return true; }
 
   void settle(Conversation&) override {}
