@@ -53,12 +53,15 @@ void Core::step_down(Time now) {
 /// they have the entry that says so.
 void Core::sync_peers(Time now) {
   const auto& members = configurations_.latest();
+  // A name that returns may be another server's now, or that of one which has been emptied.
+  std::erase_if(peers_, [&](const auto& each) {
+    return each.second.leaving_at != 0 && members.find(each.first) != nullptr;
+  });
   for (const auto& server : members.servers) {
     if (server.id == settings_.id) continue;
     auto [at, joined] = peers_.try_emplace(server.id);
     auto& peer = at->second;
     peer.address = server.address;
-    peer.leaving_at = 0;
     if (!joined) continue;
     // What is still to be answered was sent to it before it left.
     for (auto& [id, sent] : outstanding_)

@@ -121,6 +121,48 @@ TEST_F(RaftCore, CountsNoAnswerOfOneServerForAnother) {
   EXPECT_EQ(core.peers().at("s3").trouble, "it is called s2");
 }
 
+/// A server is removed, and its name is added again while it is still being told of that.
+class RaftCoreNameReused : public RaftCore {
+protected:
+  void SetUp() override {
+    RaftCore::SetUp();
+    now = core.next_deadline();
+    core.change(1, {ServerChange::Kind::AddNonvoter, "s2", "first:1", 0}, now);
+  }
+
+  void answer_all(const raftwire::AppendEntriesAnswer& answer, std::string_view error = {}) {
+    for (const auto& send : settle())
+      core.answered(send.id, answer, error, now);
+  }
+
+  /// Returns what the first has left unanswered.
+  std::vector<Send> reuse() {
+    core.change(2, {ServerChange::Kind::Remove, "s2", {}, 0}, now);
+    auto unanswered = settle();
+    core.change(3, {ServerChange::Kind::AddNonvoter, "s2", "second:1", 0}, now);
+    return unanswered;
+  }
+};
+
+TEST_F(RaftCoreNameReused, TheSecondDoesNotWaitForTheFailuresOfTheFirst) {
+  answer_all({}, "of the first");
+  reuse();
+  EXPECT_EQ(core.peers().at("s2").trouble, "");
+  answer_all({}, "of the second");
+  EXPECT_EQ(core.peers().at("s2").trouble, "of the second");
+}
+
+TEST_F(RaftCoreNameReused, TheSecondIsNotCreditedWithTheLogOfTheFirst) {
+  const raftwire::AppendEntriesAnswer taken{{}, core.term(), 0, true, false};
+  answer_all(taken);
+  ASSERT_EQ(core.peers().at("s2").match, core.log().last_index());
+  for (const auto& late : reuse())
+    core.answered(late.id, taken, {}, now);
+  EXPECT_EQ(core.peers().at("s2").match, 0U);
+  answer_all({{}, core.term(), 70, false, false});
+  EXPECT_EQ(core.peers().at("s2").brought, 70U);
+}
+
 TEST_F(RaftCore, CountsNoCopyThatAServerHasLost) {
   const auto match_when = [&](bool success) {
     for (int turns = 0; turns < 5; ++turns) {
