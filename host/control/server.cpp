@@ -2,6 +2,8 @@
 
 #include "socket_file.hpp"
 
+#include <host/file/trusted_user.hpp>
+
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/co_spawn.hpp>
@@ -33,12 +35,12 @@ constexpr std::chrono::milliseconds kPause{100};
 constexpr std::chrono::seconds kLookInterval{1}; // for clients that have gone
 constexpr auto kResult = net::as_tuple(net::use_awaitable);
 
-/// Root and the user of this process. The kernel says who connected; source: unix(7), SO_PEERCRED.
+/// The kernel says who connected; source: unix(7), SO_PEERCRED.
 bool may_control(int descriptor) {
   ucred peer{};
   socklen_t size = sizeof peer;
   if (getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return false;
-  return peer.uid == 0 || peer.uid == geteuid();
+  return is_trusted_user(peer.uid);
 }
 
 /// True once nobody waits for an answer; who has only nothing more to say still does.

@@ -1,3 +1,4 @@
+#include <host/file/trusted_user.hpp>
 #include <host/plugin/source.hpp>
 #include <host/plugin/trust.hpp>
 #include <host/plugin/verify.hpp>
@@ -22,10 +23,6 @@ namespace {
 namespace fs = std::filesystem;
 using enum RefusalCode;
 
-bool trusted(uid_t owner) noexcept {
-  return owner == 0 || owner == ::geteuid();
-}
-
 /// The directory that holds the open `file`, wherever links have led to.
 std::optional<Refusal> judge_directory(const PluginSource& source, int file) {
   std::error_code ec;
@@ -38,7 +35,7 @@ std::optional<Refusal> judge_directory(const PluginSource& source, int file) {
     const auto why = ec ? ec.message() : error_text(errno);
     return refuse(FileUnreadable, source.plugin, {source.path, why});
   }
-  if (!trusted(found.st_uid)) {
+  if (!is_trusted_user(found.st_uid)) {
     return refuse(
         DirectoryOwner,
         source.plugin,
@@ -60,7 +57,7 @@ std::optional<Refusal> judge_file(const PluginSource& source, int file) {
     return refuse(FileUnreadable, source.plugin, {source.path, error_text(errno)});
   }
   if (!S_ISREG(found.st_mode)) return refuse(NotRegularFile, source.plugin, {source.path});
-  if (!trusted(found.st_uid)) {
+  if (!is_trusted_user(found.st_uid)) {
     return refuse(
         FileOwner,
         source.plugin,

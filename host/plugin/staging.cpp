@@ -1,4 +1,5 @@
 #include <host/file/read_directory.hpp>
+#include <host/file/trusted_user.hpp>
 #include <host/plugin/staging.hpp>
 
 #include <sys/file.h>
@@ -108,7 +109,7 @@ judge_data_dir(const std::string& path, uid_t owner, std::string_view plugin = {
 
   if (::stat(fs::path{path}.parent_path().c_str(), &found) != 0)
     return std::nullopt; // not yet made
-  if (found.st_uid != 0 && found.st_uid != owner)
+  if (!is_trusted_user(found.st_uid, owner))
     return wrong("data_dir belongs to user " + std::to_string(found.st_uid));
   if ((found.st_mode & (S_IWOTH | S_ISVTX)) == S_IWOTH)
     return wrong("anybody may write to data_dir (mode " + octal(found.st_mode) + ")");

@@ -1,3 +1,4 @@
+#include <host/file/trusted_user.hpp>
 #include <host/plugin/trust.hpp>
 
 #include <openssl/err.h>
@@ -49,8 +50,7 @@ read_keys(const std::string& path, ReadPem read, const char* kind) {
 
   if (!file || ::fstat(opened, &found) != 0) return error_text(errno);
   if (!S_ISREG(found.st_mode)) return std::string{"it is no regular file"};
-  if (found.st_uid != 0 && found.st_uid != ::geteuid())
-    return "it belongs to user " + std::to_string(found.st_uid);
+  if (!is_trusted_user(found.st_uid)) return "it belongs to user " + std::to_string(found.st_uid);
   if ((found.st_mode & (S_IWGRP | S_IWOTH)) != 0)
     return std::string{"others than its owner can write it: chmod go-w"};
   std::vector<Key> keys;

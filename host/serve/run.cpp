@@ -4,6 +4,7 @@
 #include <host/control/server.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/crash/signal_stack.hpp>
+#include <host/file/trusted_user.hpp>
 #include <host/json/member.hpp>
 #include <host/loop/memory_trim.hpp>
 #include <host/plugin/file_descriptor.hpp>
@@ -219,8 +220,7 @@ public:
     struct stat found {};
 
     // Before anything is made there: what root leaves, the server's own user could not open.
-    if (::stat(directory.c_str(), &found) == 0 && found.st_uid != 0 &&
-        found.st_uid != ::geteuid()) {
+    if (::stat(directory.c_str(), &found) == 0 && !is_trusted_user(found.st_uid)) {
       return "host.data_dir " + directory + " belongs to user " + std::to_string(found.st_uid) +
              ": run the server as that user, or give this one a directory of its own";
     }

@@ -2,6 +2,7 @@
 #include <host/file/new_file.hpp>
 #include <host/file/read_directory.hpp>
 #include <host/file/read_file.hpp>
+#include <host/file/trusted_user.hpp>
 #include <host/plugin/generations.hpp>
 #include <host/plugin/source.hpp>
 #include <host/plugin/verify.hpp>
@@ -51,8 +52,9 @@ std::optional<uid_t> owner_of(const std::string& name) {
   return ::lstat(name.c_str(), &found) == 0 ? std::optional{found.st_uid} : std::nullopt;
 }
 
-bool is_ours(std::optional<uid_t> owner) {
-  return owner == 0U || owner == ::geteuid();
+bool is_ours(const std::string& name) {
+  const auto owner = owner_of(name);
+  return owner && is_trusted_user(*owner);
 }
 
 /// The version that the next start uses.
@@ -136,7 +138,7 @@ int link_durably(const std::string& staged, const std::string& copy) {
 int make_copy(const std::string& copy, const std::string& staged, const std::string& signature) {
   const auto kept = fs::path{copy}.parent_path();
   if (::mkdir(kept.c_str(), 0700) != 0 && errno != EEXIST) return errno;
-  if (!is_ours(owner_of(kept))) return EPERM;
+  if (!is_ours(kept)) return EPERM;
   // One that is there from before may have been damaged since; it has to do when there is no other.
   if (std::error_code none; !fs::equivalent(staged, copy, none)) {
     if (const auto error = link_durably(staged, copy); error != 0 && error != ENOENT) return error;
@@ -167,7 +169,7 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
   const auto file = opened.data_dir_ + "/swapped.json";
   for (const auto& name : {file, opened.data_dir_ + "/kept", opened.data_dir_ + "/crash"}) {
     const auto owner = owner_of(name);
-    if (!owner || is_ours(owner)) continue;
+    if (!owner || is_trusted_user(*owner)) continue;
     return name + ", which has a say in what is started, belongs to user " +
            std::to_string(*owner) + ": remove it, unless this server has made it under that user";
   }
@@ -683,7 +685,7 @@ void SwapRecords::remove_copies_unneeded() const {
     if (record) need(*record);
   }
   const auto kept = data_dir_ + "/kept";
-  if (!is_ours(owner_of(kept))) return; // a stranger's link may lead to anything of ours
+  if (!is_ours(kept)) return; // a stranger's link may lead to anything of ours
   std::error_code ec;
   for (const auto& entry : read_directory(kept)) {
     if (std::ranges::find(needed, entry.path().native()) == needed.end())
