@@ -4,12 +4,12 @@
 
 #include <host/check/scratch.hpp>
 #include <host/crash/crash_box.hpp>
+#include <host/file/trusted_user.hpp>
 #include <host/plugin/plugin_set.hpp>
 #include <host/plugin/staging.hpp>
 #include <host/swap/swap_records.hpp>
 
 #include <boost/json/object.hpp>
-#include <sys/stat.h>
 
 #include <string>
 #include <unistd.h>
@@ -33,26 +33,31 @@ std::string why(const std::string& name, const std::vector<std::string>& sentenc
 
 Forecast forecast(const Config& config) {
   auto configured = check_plugins(config);
-  const auto file = config.host.data_dir + "/swapped.json";
-
-  struct stat found {};
-
-  const auto is_root = ::geteuid() == 0; // and so perhaps not who serves
-  if (is_root && ::stat(file.c_str(), &found) != 0) return {std::move(configured), {}};
-  if (is_root && found.st_uid != 0) { // it is not to run what the server's user can write
-    return {
-        std::move(configured),
-        {"versions that " + file + " may put in the place of these are judged for user " +
-         std::to_string(found.st_uid) + " only"}};
+  const auto& data_dir = config.host.data_dir;
+  if (!StagingDirectory::judge(data_dir)) return {std::move(configured), {}}; // said
+  if (::geteuid() == 0) { // and so perhaps not who serves
+    const auto serving = StagingDirectory::owner(data_dir);
+    if (auto foreign = serving ? SwapRecords::of_a_stranger(data_dir, *serving) : std::nullopt) {
+      configured.push_back(*std::move(foreign));
+      return {std::move(configured), {}};
+    }
+    const auto file = data_dir + "/swapped.json";
+    const auto owner = owner_of(file);
+    if (!owner) return {std::move(configured), {}};
+    if (*owner != 0) { // root is not to run what the server's user can write
+      return {
+          std::move(configured),
+          {"versions that " + file + " may put in the place of these are judged for user " +
+           std::to_string(*owner) + " only"}};
+    }
   }
-  if (!StagingDirectory::judge(config.host.data_dir)) return {std::move(configured), {}}; // said
-  auto records = SwapRecords::open(config.host.data_dir);
+  auto records = SwapRecords::open(data_dir);
   if (!records) {
     configured.push_back(records.error());
     return {std::move(configured), {}};
   }
   records->pretend();
-  const auto crash = read_crash_record(config.host.data_dir + "/crash");
+  const auto crash = read_crash_record(data_dir + "/crash");
   const auto counted = crash ? records->crashed(*crash) : std::nullopt;
   auto started = config;
   auto warnings = records->overlay(started);

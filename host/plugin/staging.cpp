@@ -213,6 +213,10 @@ OrRefusal<void> StagingDirectory::judge(const std::string& data_dir) {
   return {};
 }
 
+std::optional<uid_t> StagingDirectory::owner(const std::string& data_dir) {
+  return owner_of(staging_path(data_dir));
+}
+
 void StagingDirectory::Remove::operator()(const std::string* directory) const noexcept {
   const std::unique_ptr<const std::string> held{directory};
   std::error_code left;

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -88,6 +89,9 @@ public:
   /// What open() would refuse, found without making or changing anything: who tries a configuration
   /// may be another user than the one that serves it. Root may try for anybody.
   [[nodiscard]] static OrRefusal<void> judge(const std::string& data_dir);
+
+  /// The user who has served from `data_dir`, and alone can again; nothing before the first start.
+  [[nodiscard]] static std::optional<uid_t> owner(const std::string& data_dir);
 
   /// Copies the file of a plugin, as open_library() takes it.
   [[nodiscard]] OrRefusal<StagedFile> stage(const PluginSource& source);

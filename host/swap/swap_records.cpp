@@ -45,13 +45,6 @@ bool is_gone(const std::string& file) {
   return ::access(file.c_str(), F_OK) != 0 && errno == ENOENT;
 }
 
-/// Who has put `name` into a data_dir in which others may make names too; nothing: it is not there.
-std::optional<uid_t> owner_of(const std::string& name) {
-  struct stat found {};
-
-  return ::lstat(name.c_str(), &found) == 0 ? std::optional{found.st_uid} : std::nullopt;
-}
-
 bool is_ours(const std::string& name) {
   const auto owner = owner_of(name);
   return owner && is_trusted_user(*owner);
@@ -163,16 +156,21 @@ bool count_crash(SwapRecord& record, const CrashRecord& crash) {
   return record.quarantined;
 }
 
-boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::string& data_dir) {
-  std::error_code ec;
-  SwapRecords opened{fs::absolute(data_dir, ec).lexically_normal().native()};
-  const auto file = opened.data_dir_ + "/swapped.json";
-  for (const auto& name : {file, opened.data_dir_ + "/kept", opened.data_dir_ + "/crash"}) {
+std::optional<std::string> SwapRecords::of_a_stranger(const std::string& data_dir, uid_t serving) {
+  for (const auto& name : {data_dir + "/swapped.json", data_dir + "/kept", data_dir + "/crash"}) {
     const auto owner = owner_of(name);
-    if (!owner || is_trusted_user(*owner)) continue;
+    if (!owner || is_trusted_user(*owner, serving)) continue;
     return name + ", which has a say in what is started, belongs to user " +
            std::to_string(*owner) + ": remove it, unless this server has made it under that user";
   }
+  return std::nullopt;
+}
+
+boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::string& data_dir) {
+  std::error_code ec;
+  SwapRecords opened{fs::absolute(data_dir, ec).lexically_normal().native()};
+  if (auto foreign = of_a_stranger(opened.data_dir_, ::geteuid())) return *std::move(foreign);
+  const auto file = opened.data_dir_ + "/swapped.json";
   const auto text = read_file(file);
   if (!text && text.error().value() == ENOENT) return opened;
   if (!text) {

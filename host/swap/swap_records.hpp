@@ -39,6 +39,11 @@ public:
   [[nodiscard]] static boost::system::result<SwapRecords, std::string>
   open(const std::string& data_dir);
 
+  /// The sentence with which open() refuses a name that neither root nor the user `serving` has
+  /// made, as anybody can in a sticky `data_dir`. Reads no file.
+  [[nodiscard]] static std::optional<std::string>
+  of_a_stranger(const std::string& data_dir, uid_t serving);
+
   /// From now on nothing is written: for who only wants to know what a start would do.
   void pretend() noexcept { pretends_ = true; }
 

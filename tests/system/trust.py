@@ -5,8 +5,8 @@ import os
 import subprocess
 import unittest
 
-from process import settles
-from server import command
+from process import Process, settles
+from server import BINARY, command
 from swap import VERSIONS
 from versions import VersionCase, key_pair
 
@@ -165,7 +165,23 @@ class Trust(VersionCase):
         self.assertEqual(list(precious.parent.iterdir()), [precious])
         for name in "kept", "swapped.json", "crash":
             kept = kept.rename(kept.with_name(name))
-            self.assertRegex(command("serve", "--config", self.file, expected=1), f"{kept}, .* belongs to user 65534")
+            for word in "serve", "check":
+                self.assertRegex(command(word, "--config", self.file, expected=1), f"{kept}, .* belongs to user 65534")
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root gives files away")
+    def test_what_was_swapped_in_is_tried_by_the_user_who_serves_and_not_by_root(self):
+        self.write()
+        process = self.start()
+        self.swap(self.other)
+        process.stop()
+        self.directory.chmod(0o755)
+        subprocess.run(["chown", "-R", "65534", self.directory / "data"], check=True)
+        check = [self.install(BINARY, "switchyard"), "check", "--config", self.file]  # the build may be out of that user's reach
+        for user, sentence in (0, "are judged for user 65534 only"), (65534, "is started in the place of"):
+            checking = Process(check, user=user, cwd=self.directory)
+            self.addCleanup(checking.kill)
+            checking.wait_for_line(sentence)
+            self.assertEqual(checking.wait(), 0)
 
     def test_a_swapped_version_takes_its_new_signature_along(self):
         self.sign_all_with_a_new_key()
