@@ -6,8 +6,10 @@
 #include <openssl/pem.h>
 #include <sys/stat.h>
 
+#include <array>
 #include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <fcntl.h>
 #include <memory>
 #include <unistd.h>
@@ -38,6 +40,16 @@ int no_password(char*, int, int, void* asked) {
 
 using ReadPem = EVP_PKEY* (*)(std::FILE*, EVP_PKEY**, pem_password_cb*, void*);
 
+/// Those that begin in `file` (RFC 7468, 13), whole or not: OpenSSL stops at a damaged one as it
+/// does at the end.
+std::size_t count_public_keys(std::FILE* file) {
+  std::rewind(file);
+  std::size_t count = 0;
+  for (std::array<char, 256> line{}; std::fgets(line.data(), line.size(), file) != nullptr;)
+    if (line[0] != '#' && std::strstr(line.data(), "-----BEGIN PUBLIC KEY") != nullptr) ++count;
+  return count;
+}
+
 /// All of Ed25519 in the file, one at least. Does not wait for somebody to write into a pipe; who
 /// can write a public key decides what runs.
 boost::system::result<std::vector<Key>, std::string>
@@ -59,8 +71,11 @@ read_keys(const std::string& path, ReadPem read, const char* kind) {
     keys.push_back(std::move(key));
   ERR_clear_error();
   if (keys.empty() && encrypted)
-    return std::string{"it is encrypted, and only \"openssl pkeyutl\" asks for a password"};
+    return std::string{"it is encrypted, and nobody is asked for a password here: sign with "
+                       "\"openssl pkeyutl -sign -rawin -inkey KEY -in FILE -out FILE.sig\""};
   if (keys.empty()) return std::string{"it holds no "} + kind + " key in PEM";
+  if (read == &PEM_read_PUBKEY && keys.size() < count_public_keys(file.get()))
+    return std::string{"one of the keys in it is cut off or damaged: write the file anew"};
   std::erase_if(
       keys, [](const Key& key) { return EVP_PKEY_get_id(key.get()) != EVP_PKEY_ED25519; });
   if (keys.empty()) return std::string{"it is no Ed25519 key"};

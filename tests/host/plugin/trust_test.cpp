@@ -9,6 +9,7 @@
 
 #include <cstring>
 #include <span>
+#include <sstream>
 
 namespace switchyard::host {
 namespace {
@@ -186,6 +187,29 @@ TEST_F(Trust, Table) {
     const auto expected = row.sentence.empty() ? "" : "plugin x: " + row.sentence;
     EXPECT_EQ(judged(row.signature, row.terms, row.bytes), expected) << row.name;
   }
+}
+
+TEST_F(Trust, LosesNoKeyBehindOneThatIsCutOff) {
+  const auto good = *sign(std::as_bytes(std::span{kBytes}), file("private.pem", kPrivate));
+  const std::string other = kOtherPublic;
+  for (std::size_t cut = 1; cut < other.size(); ++cut) {
+    for (const auto* between : {"", "\n"}) {
+      const auto keys = file("keys.pem", other + other.substr(0, cut) + between + kPublic);
+      EXPECT_THAT(
+          judged(good, {"", "", {keys}}, kBytes),
+          testing::AnyOf("", testing::HasSubstr("is cut off or damaged")))
+          << cut;
+    }
+  }
+}
+
+TEST_F(Trust, TakesAKeyThatIsCommentedOutForWithdrawn) {
+  const auto good = *sign(std::as_bytes(std::span{kBytes}), file("private.pem", kPrivate));
+  std::string withdrawn;
+  std::istringstream lines{kOtherPublic};
+  for (std::string line; std::getline(lines, line);)
+    withdrawn += "# " + line + '\n';
+  EXPECT_EQ(judged(good, {"", "", {file("keys.pem", withdrawn + kPublic)}}, kBytes), "");
 }
 
 // All the way from plugins.toml: what is judged is the copy that runs.
