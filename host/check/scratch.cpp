@@ -29,20 +29,20 @@ int attend(pid_t child, const sigset_t& signals) {
 
 } // namespace
 
-boost::system::result<int, std::string> in_scratch(const std::function<int()>& work) {
+boost::system::result<int, std::string>
+in_scratch(const std::function<int()>& work, std::size_t path_max) {
   std::error_code error;
   auto path = fs::temp_directory_path(error);
   if (!error) path = fs::absolute(path, error);
   auto directory = (path / "switchyard-check-XXXXXX").string();
-  constexpr std::size_t kPathMax = 82; // unix(7) has 107 bytes for a control socket below it
-  if (directory.size() > kPathMax) error = std::make_error_code(std::errc::filename_too_long);
+  if (directory.size() > path_max) error = std::make_error_code(std::errc::filename_too_long);
   if (!error && ::mkdtemp(directory.data()) == nullptr) error = {errno, std::generic_category()};
   if (error) return "no temporary directory can be made (TMPDIR says where): " + error.message();
 
   sigset_t signals;
   sigset_t before;
   sigemptyset(&signals);
-  for (const int signal : {SIGCHLD, SIGINT, SIGTERM, SIGHUP})
+  for (const int signal : {SIGCHLD, SIGINT, SIGQUIT, SIGTERM, SIGHUP})
     sigaddset(&signals, signal);
   std::signal(SIGCHLD, SIG_DFL); // ignored, it would leave nothing to wait for
   ::pthread_sigmask(SIG_BLOCK, &signals, &before);

@@ -107,7 +107,8 @@ ExitCode check_and_tell(const CheckOrder& order) {
 } // namespace
 
 ExitCode plugin_check(const CheckOrder& order) {
-  const auto code = in_scratch([&] { return once_written(check_and_tell(order)); });
+  constexpr std::size_t kPathMax = 82; // unix(7) has 107 bytes for a control socket below it
+  const auto code = in_scratch([&] { return once_written(check_and_tell(order)); }, kPathMax);
   return code ? static_cast<ExitCode>(*code) : report(order.output, kFailed, code.error());
 }
 

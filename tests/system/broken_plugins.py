@@ -147,13 +147,19 @@ class BrokenPlugins(unittest.TestCase):
         place("hang_in_check")
         file = directory / "interrupted.toml"
         file.write_text(configuration(directory, limits={"probe_timeout": "60s"}, plugins=entries(["hang_in_check"])))
-        for words in ["check"], ["plugin", "list"], ["plugin", "why", "hang_in_check"]:
-            with self.subTest(words), tempfile.TemporaryDirectory() as temporary:
-                asking = Process([BINARY, *words, "--config", file], env=os.environ | {"TMPDIR": temporary})
+        for words, number, prefix in (
+            (["check"], signal.SIGINT, "short"),
+            (["check"], signal.SIGQUIT, "short"),
+            (["check"], signal.SIGINT, "too long for a socket" * 5),
+            (["plugin", "list"], signal.SIGINT, "short"),
+            (["plugin", "why", "hang_in_check"], signal.SIGINT, "short"),
+        ):
+            with self.subTest((words, number, prefix)), tempfile.TemporaryDirectory(prefix=prefix) as temporary:
+                asking = Process([BINARY, *words, "--config", file], cwd=directory, env=os.environ | {"TMPDIR": temporary})
                 self.addCleanup(asking.kill)
                 self.assertTrue(settles(lambda: any(pathlib.Path(temporary).rglob("*.so"))))
-                asking.signal(signal.SIGINT)
-                self.assertEqual((asking.wait(), os.listdir(temporary)), (-signal.SIGINT, []))
+                asking.signal(number)
+                self.assertEqual((asking.wait(), os.listdir(temporary)), (-number, []))
 
     def test_the_offset_of_a_crash_leads_to_its_function(self):
         file = directory / "offset.toml"
