@@ -8,6 +8,8 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -21,6 +23,15 @@ namespace switchyard::host {
 namespace json = boost::json;
 
 namespace {
+
+/// Boost.JSON 1.81 reads 1e999 as infinity, and writes that as what is no JSON.
+bool is_finite(const json::value& value) {
+  if (const auto* number = value.if_double()) return std::isfinite(*number);
+  if (const auto* array = value.if_array()) return std::ranges::all_of(*array, is_finite);
+  const auto* object = value.if_object();
+  return object == nullptr ||
+         std::ranges::all_of(*object, [](const auto& member) { return is_finite(member.value()); });
+}
 
 /// A request that a plugin carries out.
 struct Waiting {
@@ -47,6 +58,8 @@ struct Waiting {
     if (!self) return;
     boost::system::error_code problem;
     auto parsed = json::parse(view(answer), problem);
+    if (!is_finite(parsed))
+      parsed = failure("the plugin has answered with a number that is out of range");
     auto* const object = problem ? nullptr : parsed.if_object();
     auto told = object == nullptr ? failure("the plugin has given an answer that is no object")
                                   : std::move(*object);

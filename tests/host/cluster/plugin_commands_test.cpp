@@ -57,6 +57,7 @@ TEST(PluginCommands, PassNoAnswerThatWouldBeTakenForAnother) {
   } cases[] = {
       {SY_INVALID, R"({"error":{"code":7}})", "the plugin says no reason"},
       {SY_OK, R"({"phase":"compacting"})", "which no answer may have"},
+      {SY_OK, R"({"rates":[1.5,{"worst":1e999}]})", "a number that is out of range"},
   };
 
   const auto answers =
