@@ -48,7 +48,7 @@ void append_error_response(
     std::string_view error) {
   BOOST_ASSERT(!error.empty());
   msgpack::Writer writer{out};
-  append_header(writer, seq, method, error);
+  append_header(writer, seq, method, error.substr(0, kErrorBytesMax));
   writer.map(0);
 }
 

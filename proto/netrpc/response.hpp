@@ -14,6 +14,9 @@ namespace switchyard::netrpc {
 /// A server's error text travels in the header, so this bounds the text too.
 inline constexpr std::uint32_t kResponseHeaderBytesMax = 64U << 10;
 
+/// Of an error text that is written: it leaves room for the rest of the header.
+inline constexpr std::uint32_t kErrorBytesMax = 63U << 10;
+
 /// What precedes the reply of a call. Source: Go net/rpc, type Response.
 struct ResponseHeader {
   std::uint64_t seq = 0;   ///< of the request
@@ -35,7 +38,7 @@ void append_response_header(
     std::vector<std::byte>& out, std::uint64_t seq, std::string_view method);
 
 /// Appends a whole answer that says `error`: the header and the empty map clients read as its body.
-/// `error` is not empty.
+/// `error` is not empty, and is cut at kErrorBytesMax.
 void append_error_response(
     std::vector<std::byte>& out,
     std::uint64_t seq,

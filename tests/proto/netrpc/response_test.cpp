@@ -1,4 +1,5 @@
 #include <proto/msgpack/error.hpp>
+#include <proto/netrpc/request.hpp>
 #include <proto/netrpc/response.hpp>
 
 #include <gtest/gtest.h>
@@ -58,6 +59,15 @@ TEST(NetrpcResponse, BoundsTheErrorText) {
       decode_response_header(wire("81 a5 'Error' db 00 01 00 00")).error(),
       msgpack::Error::TooLarge);
   EXPECT_EQ(decode_response_header(wire("81 a5 'Error' da ff 00")).value(), std::nullopt);
+}
+
+TEST(NetrpcResponse, WritesNoErrorThatItWouldNotRead) {
+  const auto error = "invalid key: " + std::string(kResponseHeaderBytesMax, 'k');
+  test::Bytes bytes;
+  append_error_response(bytes, UINT64_MAX, std::string(kRequestHeaderBytesMax, 'm'), error);
+  const auto header = decode_response_header(bytes);
+  ASSERT_TRUE(header && *header);
+  EXPECT_EQ((*header)->error, error.substr(0, 63 * 1024));
 }
 
 } // namespace
