@@ -125,6 +125,13 @@ protected:
   std::string said;
 };
 
+TEST_F(CrashBox, WritesThroughNoLink) {
+  const auto elsewhere = directory + "/elsewhere";
+  std::filesystem::create_symlink(elsewhere, file());
+  EXPECT_EQ(crash([] {}), -1);
+  EXPECT_FALSE(std::filesystem::exists(elsewhere));
+}
+
 TEST_F(CrashBox, NamesThePluginWhoseCodeRan) {
   const Code code;
   EXPECT_EQ(
