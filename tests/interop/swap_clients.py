@@ -37,6 +37,8 @@ SETTLED = 10  # swaps after which nothing grows any more
 GRPC_THREADS = ("grpc_", "default-exec", "resolver-exec", "event_engine", "timer_manager")
 LIMIT = 60
 LATE = 20  # ms beyond the p99.9 at rest
+# By itself V8 collects in five threads, whatever the machine, and stops all calls until the last of them has had a processor.
+NODE = ("node", "--v8-pool-size=1", "--no-parallel-scavenge", "--max-semi-space-size=2")
 
 
 class Latencies:
@@ -117,15 +119,15 @@ class SwapUnderForeignClients(unittest.TestCase):
         grpc = "127.0.0.1:%d" % self.server.addresses["grpc"][1]
         clients = {
             "Go, net/rpc over yamux": (os.environ["INTEROP_NETRPC"], "-address", "%s:%d" % self.server.address, "-load", IN_FLIGHT),
-            "grpc-js": ("node", HERE / "load.js", PROTO, grpc, IN_FLIGHT, STREAM_MS),
+            "grpc-js": (*NODE, HERE / "load.js", PROTO, grpc, IN_FLIGHT, STREAM_MS),
             "gRPC C++": (os.environ["INTEROP_GRPC_LOAD"], grpc, IN_FLIGHT, STREAM_MS),
         }
-        # So that the clients wait less for each other (DECISIONS.md): Go runs on one processor at a time, and grpc-js, which
-        # makes all its calls in one thread, has a session and with it a share of the processors to itself (sched(7), autogroup).
+        # So that the clients wait less for each other (DECISIONS.md): Go runs on one processor at a time, and each has a
+        # session, and with it the same share of the processors as the server (sched(7), autogroup).
         environment = {**os.environ, "NODE_PATH": str(PACKAGES / "node_modules"), "GOMAXPROCS": "1"}
         self.clients = {}
         for name, words in clients.items():
-            self.clients[name] = Client(*words, env=environment, start_new_session=name == "grpc-js")
+            self.clients[name] = Client(*words, env=environment, start_new_session=True)
             self.addCleanup(self.clients[name].kill)
         self.machine = Client(sys.executable, "-B", pathlib.Path(__file__).with_name("standstill.py"))
         self.addCleanup(self.machine.kill)
