@@ -1,5 +1,6 @@
 #pragma once
 
+#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
 #include <cstddef>
@@ -48,6 +49,12 @@ private:
 /// The answer to a request that has come to nothing.
 [[nodiscard]] inline boost::json::object failure(std::string_view sentence) {
   return {{"error", sentence}};
+}
+
+/// Adds `sentence` to the warnings of `answer`, unless it is empty.
+inline void warn(boost::json::object& answer, std::string_view sentence) {
+  if (sentence.empty()) return;
+  answer.emplace("warnings", boost::json::array{}).first->value().as_array().emplace_back(sentence);
 }
 
 } // namespace switchyard::host

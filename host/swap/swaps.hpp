@@ -2,19 +2,23 @@
 
 #include <host/control/reply.hpp>
 #include <host/plugin/refusal.hpp>
+#include <host/swap/admission.hpp>
 #include <host/swap/canary_terms.hpp>
 #include <host/swap/surroundings.hpp>
+#include <host/swap/swap.hpp>
 
 #include <boost/json/object.hpp>
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace switchyard::host {
-
-class Generations;
 
 /// Every swap of a server: each a transaction that ends with the new generation, or with the old
 /// one and a sentence that says why. One thread: that of the context. A step blocks it, for as long
@@ -22,8 +26,8 @@ class Generations;
 /// host/control/README.md.
 class Swaps {
 public:
-  explicit Swaps(SwapSurroundings surroundings);
-  ~Swaps();
+  explicit Swaps(SwapSurroundings surroundings) : around_{std::move(surroundings)} {}
+
   Swaps(const Swaps&) = delete;
   Swaps& operator=(const Swaps&) = delete;
 
@@ -71,11 +75,33 @@ public:
   void end();
 
 private:
-  struct State;
-  class Swap;
   ControlReply go_back(const Generations& plugin);
+  [[nodiscard]] std::shared_ptr<Swap> swap_of(const Generations* plugin) const;
 
-  std::unique_ptr<State> state_;
+  [[nodiscard]] SwapStanding standing(const Generations& plugin) const;
+  [[nodiscard]] std::optional<Refusal>
+  not_now(const Generations& plugin, const SwapConfig& limits) const;
+  [[nodiscard]] std::vector<SwapStanding> related(const Generations& plugin) const;
+  [[nodiscard]] std::optional<Refusal> no_restart_now(const Generations& provider) const;
+  [[nodiscard]] std::optional<Refusal> no_swap_now(const Generations& plugin) const;
+  [[nodiscard]] std::optional<Refusal> not_this_one_now(const Generations& plugin) const;
+
+  std::shared_ptr<Swap> begin(
+      Generations& plugin,
+      PluginOrigin origin,
+      std::optional<CanaryTerms> canary,
+      std::vector<WhenRefused> failed);
+  void
+  restart_users(const Generations& provider, const Instance* before, const WhenRefused& failed);
+  void depart(Generations& plugin, Instance& generation);
+  void note_end(const Generations& plugin, boost::json::object outcome, std::uint32_t generation);
+  void note_forced(const Generations& plugin, const Instance& generation);
+
+  const SwapSurroundings around_;
+  std::map<const Generations*, std::shared_ptr<Swap>> current_;
+  std::map<const Generations*, boost::json::object> outcomes_;
+  bool held_ = false;                                                  ///< by a reload
+  std::shared_ptr<const int> wanted_ = std::make_shared<const int>(0); ///< null: the server ends
 };
 
 } // namespace switchyard::host
