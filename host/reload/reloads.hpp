@@ -1,54 +1,12 @@
 #pragma once
 
-#include <host/config/config.hpp>
 #include <host/control/reply.hpp>
-#include <host/route/routes.hpp>
-#include <host/swap/surroundings.hpp>
+#include <host/reload/reading.hpp>
+#include <host/reload/surroundings.hpp>
 
-#include <boost/system/result.hpp>
-
-#include <cstdint>
-#include <functional>
 #include <memory>
-#include <optional>
-#include <string>
-#include <vector>
 
 namespace switchyard::host {
-
-class Swaps;
-
-enum class ReloadEnd : std::uint8_t { Done, DoneBut, Failed };
-
-/// What reloads need of the server; all of it outlives them.
-struct ReloadSurroundings {
-  /// Everything follows what was prepared, from now on; a sentence when a loop is stuck.
-  using Follow = std::function<std::optional<std::string>()>;
-
-  SwapSurroundings plugins; ///< a reload assigns to their configuration
-  Swaps& swaps;
-
-  /// What prepare() would refuse, a sentence each, without taking anything. To `warnings` comes
-  /// what is wrong already, and would stay so.
-  std::function<std::vector<std::string>(
-      const Config& next, const RouteTable& routes, std::vector<std::string>& warnings)>
-      judge;
-
-  /// Binds what is new, reads the certificates anew.
-  std::function<boost::system::result<Follow, std::vector<std::string>>(
-      const Config& next, const RouteTable& routes)>
-      prepare;
-
-  /// How each of them has ended, for the log.
-  std::function<void(ReloadEnd how, const std::string& line)> ended;
-};
-
-/// What becomes of versions that `plugin swap` has put in the place of those in the file.
-enum class Swapped : std::uint8_t {
-  Ask,     ///< a reload is refused when there are any
-  Keep,    ///< they go on
-  Discard, ///< the file holds again
-};
 
 /// Makes a running server follow its configuration file: one transaction over everything that
 /// differs. What fails before the flip leaves all as it was; at the flip everything changes at

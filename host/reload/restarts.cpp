@@ -1,6 +1,6 @@
 #include <host/plugin/plugin_set.hpp>
-#include <host/reload/reloads.hpp>
 #include <host/reload/restarts.hpp>
+#include <host/reload/surroundings.hpp>
 #include <host/swap/swaps.hpp>
 #include <host/swap/users.hpp>
 

@@ -1,0 +1,93 @@
+#include <host/config/rules.hpp>
+#include <host/plugin/plugin_set.hpp>
+#include <host/reload/overlap.hpp>
+#include <host/reload/planning.hpp>
+#include <host/reload/restarts.hpp>
+#include <host/swap/losses.hpp>
+#include <host/swap/swap_records.hpp>
+
+#include <boost/algorithm/string/join.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace switchyard::host {
+namespace {
+
+/// What is exclusive is handed over, and one such plugin at a time: a second could only wait, and
+/// nobody would serve meanwhile.
+OrRefusal<void> plan_hand_over(const ReloadDraft& draft, FreshPlugin& fresh) {
+  if (fresh.joins || !HandOver::needed(*fresh.plugin)) return {};
+  for (const auto& other : draft.fresh) {
+    if (other.hand_over) return refuse(RefusalCode::ReloadExclusive, fresh.name(), {other.name()});
+  }
+  fresh.hand_over = std::make_unique<HandOver>(*fresh.plugin);
+  return HandOver::possible(*fresh.plugin);
+}
+
+std::vector<const Instance*> serving_afterwards(const ReloadDraft& draft) {
+  std::vector<const Instance*> serving;
+  for (const auto& wanted : draft.next.plugins) {
+    if (const auto* fresh = draft.fresh_of(wanted)) {
+      serving.push_back(fresh->generation);
+    } else if (const auto& known = *draft.plugins().find(wanted.name); known.in_use()) {
+      serving.push_back(&known.serving());
+    }
+  }
+  return serving;
+}
+
+/// The answer says "restarted" of those that are in it for no other reason.
+ReloadFault foresee_restarts(ReloadDraft& draft) {
+  const auto serving = serving_afterwards(draft);
+  for (const auto& fresh : draft.fresh) {
+    if (fresh.joins) continue;
+    const auto users = plan_restarts(*fresh.plugin, serving, draft.around, draft.next.swap);
+    if (!users) {
+      draft.refused = &fresh;
+      return draft.at(*fresh.wanted, users.error());
+    }
+    for (const auto* user : *users)
+      draft.change_of(user->name(), "restarted");
+  }
+  return std::nullopt;
+}
+
+/// What the flip would say of plugins that keep their version, and so the one before it.
+void foresee_ways_back(ReloadDraft& draft) {
+  for (const auto& wanted : draft.next.plugins) {
+    if (draft.fresh_of(wanted) == nullptr) draft.warn(draft.records().unsigned_before(wanted));
+  }
+}
+
+} // namespace
+
+ReloadFault plan_reload(ReloadDraft& draft) {
+  auto planned = draft.plugins().fits(draft.next);
+  if (!planned) return describe(draft.next.file, {0, {}, planned.error().text});
+  draft.routes = std::move(planned->routes);
+  std::ranges::sort(draft.fresh, {}, [&](const FreshPlugin& fresh) {
+    return std::ranges::find(planned->order, fresh.plugin);
+  });
+  const auto problems = draft.around.judge(draft.next, draft.routes, draft.warnings);
+  if (!problems.empty()) return boost::join(problems, "\n");
+  const auto told = doubts(draft.config());
+  for (auto& doubt : doubts(draft.next)) {
+    if (std::ranges::find(told, doubt) == told.end()) draft.warn(std::move(doubt));
+  }
+  std::vector<const Instance*> all;
+  for (const auto& fresh : draft.fresh)
+    all.push_back(fresh.generation);
+  for (auto& fresh : draft.fresh) {
+    auto fits = may_overlap(*fresh.generation, all, draft.tables.removed, draft.plugins());
+    if (fits) fits = plan_hand_over(draft, fresh);
+    if (fits) fits = draft.records().no_step_back(fresh.name(), fresh.generation->sha256());
+    if (auto fault = draft.at(*fresh.wanted, fits)) return fault;
+    draft.warn(foresee_losses(*fresh.plugin, draft.plugins().dispatch()->routes, draft.routes));
+  }
+  if (auto fault = foresee_restarts(draft)) return fault;
+  if (draft.dry_run) foresee_ways_back(draft);
+  return std::nullopt;
+}
+
+} // namespace switchyard::host
