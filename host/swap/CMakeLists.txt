@@ -6,7 +6,7 @@ target_link_libraries(host_swap_rules
   PRIVATE switchyard::host_json switchyard_warnings)
 
 # One version of a plugin after another while the server serves.
-add_library(host_swap STATIC canary.cpp candidate.cpp departure.cpp flip.cpp hand_over.cpp losses.cpp probation.cpp real_time.cpp swap.cpp swap_plan.cpp swap_records.cpp swaps.cpp trial.cpp unloading.cpp users.cpp)
+add_library(host_swap STATIC canary.cpp candidate.cpp configured_file.cpp departure.cpp flip.cpp hand_over.cpp kept_copies.cpp losses.cpp probation.cpp real_time.cpp swap.cpp swap_plan.cpp swap_records.cpp swaps.cpp trial.cpp unloading.cpp users.cpp)
 add_library(switchyard::host_swap ALIAS host_swap)
 target_link_libraries(host_swap
   PUBLIC switchyard::host_swap_rules switchyard::host_crash switchyard::host_plugin host_asio

@@ -1,19 +1,15 @@
-#include <host/config/parse.hpp>
 #include <host/file/new_file.hpp>
-#include <host/file/read_directory.hpp>
 #include <host/file/read_file.hpp>
 #include <host/file/trusted_user.hpp>
 #include <host/plugin/generations.hpp>
 #include <host/plugin/source.hpp>
 #include <host/plugin/verify.hpp>
+#include <host/swap/configured_file.hpp>
 #include <host/swap/hand_over.hpp>
 #include <host/swap/swap_records.hpp>
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <system_error>
 #include <unistd.h>
@@ -45,11 +41,6 @@ bool is_gone(const std::string& file) {
   return ::access(file.c_str(), F_OK) != 0 && errno == ENOENT;
 }
 
-bool is_ours(const std::string& name) {
-  const auto owner = owner_of(name);
-  return owner && is_trusted_user(*owner);
-}
-
 /// The version that the next start uses.
 const KeptVersion& in_use(const SwapRecord& record) {
   return record.quarantined ? *record.before : record.now;
@@ -58,49 +49,6 @@ const KeptVersion& in_use(const SwapRecord& record) {
 /// What it is that stands in the place of the plugin's library; empty: plugins.toml holds.
 std::string in_place(const SwapRecord& record) {
   return record.quarantined || !record.now.configured ? in_use(record).copy : std::string{};
-}
-
-/// Of the file that plugins.toml names, as it is now: an upgrade may have exchanged it since a
-/// generation was loaded from there. Empty when a start would not take it. One that may be read and
-/// cannot be judged for the moment is taken for the first of `loaded` that came from there.
-std::string configured_sha256(
-    const HostConfig& host,
-    PluginConfig plugin,
-    std::initializer_list<const Instance*> loaded = {}) {
-  plugin.swapped.clear();
-  std::vector<HashedFile> likely;
-  for (const auto* generation : loaded) {
-    if (generation != nullptr) likely.push_back({generation->staged(), generation->sha256()});
-  }
-  const auto path = source_of(host, plugin);
-  const auto sha256 = sha256_if_trusted(path, plugin, likely);
-  if (sha256) return *sha256;
-  if (!says_nothing_of_the_file(sha256.error()) || ::access(path.c_str(), R_OK) != 0) return {};
-  for (const auto* generation : loaded) {
-    if (generation != nullptr && generation->library() == path) return generation->sha256();
-  }
-  return {};
-}
-
-/// What `file` says now, which no reload may have read yet.
-std::optional<Config> next_config(const std::string& file) {
-  if (std::error_code none; fs::is_other(file, none)) return {}; // a pipe would keep this thread
-  auto next = load(file);
-  return next ? std::optional{*std::move(next)} : std::nullopt;
-}
-
-/// As configured_sha256(), by that.
-std::string next_configured_sha256(const std::string& file, std::string_view plugin) {
-  const auto next = next_config(file);
-  if (!next) return {};
-  const auto table = std::ranges::find(next->plugins, plugin, &PluginConfig::name);
-  return table == next->plugins.end() ? std::string{} : configured_sha256(next->host, *table);
-}
-
-/// Whether its copy is what it was, and can be `plugin`, whatever that pins.
-OrRefusal<std::string> judge_copy(const KeptVersion& version, PluginConfig plugin) {
-  plugin.sha256 = version.sha256;
-  return judge_library({plugin.name, version.copy, "the command line"}, plugin);
 }
 
 /// Why `record` is not to be used with what `plugin` says; empty: nothing is known against it.
@@ -114,32 +62,6 @@ std::string outdated(const SwapRecord& record, const PluginConfig& plugin) {
   const auto code = judged.error().code;
   const bool changed = code == PinDiffers || code == FileMissing || code == FileEmpty;
   return changed ? "its copy is not what it was" : judged.error().text;
-}
-
-/// Gives the bytes of `staged` the name `copy` as well, whatever has had it. 0, or errno.
-int link_durably(const std::string& staged, const std::string& copy) {
-  // The bytes before the name: after a loss of power it would be that of an empty file.
-  if (const auto durable = make_durable(staged); !durable) return durable.error().value();
-  const auto next = copy + ".next";
-  ::unlink(next.c_str());
-  const auto done =
-      ::link(staged.c_str(), next.c_str()) == 0 && ::rename(next.c_str(), copy.c_str()) == 0;
-  return done ? 0 : errno;
-}
-
-/// 0, or errno: ENOENT when its generation has left meanwhile.
-int make_copy(const std::string& copy, const std::string& staged, const std::string& signature) {
-  const auto kept = fs::path{copy}.parent_path();
-  if (::mkdir(kept.c_str(), 0700) != 0 && errno != EEXIST) return errno;
-  if (!is_ours(kept)) return EPERM;
-  // One that is there from before may have been damaged since; it has to do when there is no other.
-  if (std::error_code none; !fs::equivalent(staged, copy, none)) {
-    if (const auto error = link_durably(staged, copy); error != 0 && error != ENOENT) return error;
-  }
-  if (const auto durable = make_durable(copy); !durable) return durable.error().value();
-  if (signature.empty()) return 0;
-  const auto written = write_file(copy + ".sig", signature, 0400, Existing::Replace);
-  return written ? 0 : written.error().value();
 }
 
 } // namespace
@@ -184,8 +106,8 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
            ": remove it, then what plugins.toml says is started";
   }
   opened.records_ = *std::move(records);
-  const auto find_here = [&opened](KeptVersion& version) { // the directory may have moved
-    version.copy = opened.data_dir_ + "/kept/" + fs::path{version.copy}.filename().native();
+  const auto find_here = [&opened](KeptVersion& version) {
+    version.copy = opened.copies_.find(version.copy);
   };
   for (auto& [plugin, record] : opened.records_) {
     find_here(record.now);
@@ -321,15 +243,12 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
 
 /// The next save() makes its copy.
 KeptVersion SwapRecords::keep(const Instance& generation, std::string_view configured) {
-  KeptVersion version{
-      .copy = data_dir_ + "/kept/" + generation.name() + '-' + generation.sha256().substr(0, 16) +
-              ".so",
+  return {
+      .copy = copies_.owe(generation),
       .sha256 = generation.sha256(),
       .version = generation.manifest()->version,
       .source = source_of(generation),
       .configured = generation.sha256() == configured};
-  owed_[version.copy] = {generation.staged(), generation.signature()};
-  return version;
 }
 
 /// A signature beside its copy stays if it is trusted: its own may be of a key that has gone.
@@ -337,7 +256,7 @@ KeptVersion SwapRecords::keep_outgoing(
     const Instance& generation, const PluginConfig& table, std::string_view configured) {
   auto version = keep(generation, configured);
   if (!table.trusted_keys.empty() && judge_copy(version, table))
-    owed_[version.copy].signature.clear();
+    copies_.spare_signature(version.copy);
   return version;
 }
 
@@ -426,7 +345,7 @@ std::string SwapRecords::committed(
   if (again) {
     committed_again(plugin, configured, config.file);
   } else {
-    const auto copied = known != records_.end() && known->second.on_trial && owed_.empty();
+    const auto copied = known != records_.end() && known->second.on_trial && !copies_.owes_any();
     SwapRecord record{
         .now = keep(serving, configured),
         .before = std::nullopt,
@@ -441,7 +360,7 @@ std::string SwapRecords::committed(
       record.before = in_use(known->second);
       record.before->configured = record.before->sha256 == configured;
     }
-    spare_signatures(plugin.config(), config.file, copied);
+    copies_.spare_signatures(plugin.config(), config.file, copied);
     records_[plugin.name()] = std::move(record);
     save();
   }
@@ -458,7 +377,7 @@ void SwapRecords::committed_again(
   const auto to_stay = !is_configured && serving.origin().on_command && !serving.origin().copy;
   if (!to_stay && !records_.contains(plugin)) return;
   const auto version = keep(serving, configured);
-  spare_signatures(generations.config(), file, false);
+  copies_.spare_signatures(generations.config(), file, false);
   auto& record =
       records_.try_emplace(plugin, SwapRecord{.now = version, .before = {}}).first->second;
   record.undone.clear();
@@ -466,22 +385,6 @@ void SwapRecords::committed_again(
   if (to_stay && record.quarantined) record = {.now = version, .before = {}};
   if (to_stay) record.now.configured = false;
   save();
-}
-
-/// The operator may have signed copies in the window, for keys that only `file` names yet. Such a
-/// signature stays if the next start takes it, and either not the generation's own, or that is
-/// known to be the older one: on_trial() has `copied` it.
-void SwapRecords::spare_signatures(PluginConfig plugin, const std::string& file, bool copied) {
-  plugin.sha256.clear();
-  for (auto& [copy, original] : owed_) {
-    const auto beside = signature_of({plugin.name, copy, {}});
-    if (!beside || beside->empty() || *beside == original.signature) continue;
-    if (const auto next = next_config(file)) plugin.trusted_keys = next->host.trusted_keys;
-    const auto is_taken = [&, &staged = original.staged](const std::string& signature) {
-      return judge_library({plugin.name, staged, {}, signature}, plugin).has_value();
-    };
-    if (is_taken(*beside) && (copied || !is_taken(original.signature))) original.signature.clear();
-  }
 }
 
 OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {
@@ -495,7 +398,7 @@ OrRefusal<std::string> SwapRecords::before(std::string_view plugin) {
   const auto version = *found->second.before;
   if (found->second.one_way)
     return refuse(RefusalCode::NoWayBack, plugin, {version.version, found->second.now.version});
-  const auto gone = !owed_.contains(version.copy) && is_gone(version.copy);
+  const auto gone = !copies_.owes(version.copy) && is_gone(version.copy);
   if (!gone && sha256_of(version.copy).value_or(version.sha256) == version.sha256)
     return version.copy;
   found->second.before.reset();
@@ -645,36 +548,26 @@ std::optional<std::string> SwapRecords::save() {
     unsaved_ = "the next start may use other versions of plugins than serve now: " + *problem;
   } else {
     unsaved_.clear();
-    remove_copies_unneeded();
+    copies_.remove_all_but(copies_needed());
   }
   return problem;
 }
 
 /// A sentence of one that is still owed.
 std::optional<std::string> SwapRecords::make_copies() {
-  std::optional<std::string> problem;
-  for (const auto& [copy, original] : std::exchange(owed_, {})) {
-    const auto error = make_copy(copy, original.staged, original.signature);
-    if (error == ENOENT) { // there is no way back to it
-      for (auto& [plugin, record] : records_) {
-        if (!record.quarantined && record.before && record.before->copy == copy)
-          record.before.reset();
-      }
-    } else if (error != 0) {
-      problem = copy + " cannot be made: " + error_text(error);
-      owed_.emplace(copy, original);
-    }
+  auto made = copies_.make();
+  for (auto& [plugin, record] : records_) { // there is no way back to one that is lost
+    if (!record.quarantined && record.before && made.lost.contains(record.before->copy))
+      record.before.reset();
   }
-  return problem;
+  return std::move(made.problem);
 }
 
-void SwapRecords::remove_copies_unneeded() const {
-  std::vector<std::string> needed;
+std::set<std::string> SwapRecords::copies_needed() const {
+  std::set<std::string> needed;
   const auto need = [&needed](const SwapRecord& record) {
     for (const auto& version : {std::optional{record.now}, record.before, record.on_trial}) {
-      if (!version) continue;
-      needed.push_back(version->copy);
-      needed.push_back(version->copy + ".sig");
+      if (version) needed.insert(version->copy);
     }
   };
   for (const auto& [plugin, record] : records_)
@@ -682,13 +575,7 @@ void SwapRecords::remove_copies_unneeded() const {
   for (const auto& [plugin, record] : untried_) {
     if (record) need(*record);
   }
-  const auto kept = data_dir_ + "/kept";
-  if (!is_ours(kept)) return; // a stranger's link may lead to anything of ours
-  std::error_code ec;
-  for (const auto& entry : read_directory(kept)) {
-    if (std::ranges::find(needed, entry.path().native()) == needed.end())
-      fs::remove(entry.path(), ec);
-  }
+  return needed;
 }
 
 } // namespace switchyard::host

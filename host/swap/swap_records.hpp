@@ -3,6 +3,7 @@
 #include <host/config/config.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/plugin/refusal.hpp>
+#include <host/swap/kept_copies.hpp>
 #include <host/swap/swap_record.hpp>
 
 #include <boost/json/object.hpp>
@@ -142,13 +143,8 @@ public:
   void save_again();
 
 private:
-  /// What a copy is made of.
-  struct Original {
-    std::string staged;
-    std::string signature;
-  };
-
-  explicit SwapRecords(std::string data_dir) : data_dir_{std::move(data_dir)} {}
+  explicit SwapRecords(std::string data_dir)
+      : data_dir_{std::move(data_dir)}, copies_{data_dir_ + "/kept"} {}
 
   /// `configured`: the sha256 of the file that plugins.toml names.
   KeptVersion keep(const Instance& generation, std::string_view configured);
@@ -157,18 +153,17 @@ private:
   void discard(std::string_view plugin);
   void committed_again(
       const Generations& generations, std::string_view configured, const std::string& file);
-  void spare_signatures(PluginConfig plugin, const std::string& file, bool copied);
   [[nodiscard]] bool goes_back(const Instance& serving) const;
   [[nodiscard]] std::string plugin_in_place(std::string_view plugin) const;
   [[nodiscard]] std::string source_of(const Instance& generation) const;
   [[nodiscard]] OrRefusal<void> save_for_one_way(std::string_view plugin);
   std::optional<std::string> save();
   [[nodiscard]] std::optional<std::string> make_copies();
-  void remove_copies_unneeded() const;
+  [[nodiscard]] std::set<std::string> copies_needed() const;
 
   std::string data_dir_; ///< absolute
+  KeptCopies copies_;
   SwapRecordMap records_;
-  std::map<std::string, Original> owed_;         ///< copies that are to be made, by their paths
   std::set<std::string, std::less<>> unused_;    ///< plugins whose records overlay() has left
   std::set<std::string, std::less<>> installed_; ///< and those whose file is what was swapped in
   std::map<std::string, std::optional<SwapRecord>> untried_; ///< records before on_trial()
