@@ -18,6 +18,15 @@ void append_header(
   writer.string(method);
 }
 
+/// Cut between two characters, if it is UTF-8: up to three bytes continue one (RFC 3629, 3).
+std::string_view shortened(std::string_view error) noexcept {
+  if (error.size() <= kErrorBytesMax) return error;
+  auto size = kErrorBytesMax;
+  while (size > kErrorBytesMax - 3 && (static_cast<unsigned char>(error[size]) & 0xc0U) == 0x80)
+    --size;
+  return error.substr(0, size);
+}
+
 } // namespace
 
 boost::system::result<std::optional<ResponseHeader>>
@@ -48,7 +57,7 @@ void append_error_response(
     std::string_view error) {
   BOOST_ASSERT(!error.empty());
   msgpack::Writer writer{out};
-  append_header(writer, seq, method, error.substr(0, kErrorBytesMax));
+  append_header(writer, seq, method, shortened(error));
   writer.map(0);
 }
 

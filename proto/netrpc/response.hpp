@@ -38,7 +38,7 @@ void append_response_header(
     std::vector<std::byte>& out, std::uint64_t seq, std::string_view method);
 
 /// Appends a whole answer that says `error`: the header and the empty map clients read as its body.
-/// `error` is not empty, and is cut at kErrorBytesMax.
+/// `error` is not empty, and is cut to kErrorBytesMax at most, between two characters of UTF-8.
 void append_error_response(
     std::vector<std::byte>& out,
     std::uint64_t seq,

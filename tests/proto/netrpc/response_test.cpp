@@ -70,5 +70,18 @@ TEST(NetrpcResponse, WritesNoErrorThatItWouldNotRead) {
   EXPECT_EQ((*header)->error, error.substr(0, 63 * 1024));
 }
 
+TEST(NetrpcResponse, CutsAnErrorBetweenTwoCharacters) {
+  const auto written = [](const std::string& error) {
+    test::Bytes bytes;
+    append_error_response(bytes, 1, "KVS.Get", error);
+    return decode_response_header(bytes).value().value().error.size();
+  };
+  const std::string clef = "\xf0\x9d\x84\x9e"; // U+1D11E
+  for (std::size_t room = 0; room < clef.size(); ++room)
+    EXPECT_EQ(written(std::string(kErrorBytesMax - room, 'k') + clef), kErrorBytesMax - room);
+  EXPECT_EQ(written(std::string(kErrorBytesMax - 4, 'k') + clef + "k"), kErrorBytesMax);
+  EXPECT_EQ(written(std::string(kErrorBytesMax + 1, '\x80')), kErrorBytesMax - 3) << "no UTF-8";
+}
+
 } // namespace
 } // namespace switchyard::netrpc
