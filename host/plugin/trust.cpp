@@ -31,6 +31,11 @@ struct Free {
 
 using Key = std::unique_ptr<EVP_PKEY, Free>;
 using Context = std::unique_ptr<EVP_MD_CTX, Free>;
+using File = std::unique_ptr<std::FILE, Free>;
+
+/// Else a clause about a file of keys.
+template <class T>
+using OrClause = boost::system::result<T, std::string>;
 
 /// Nobody is there to type a password.
 int no_password(char*, int, int, void* asked) {
@@ -38,7 +43,44 @@ int no_password(char*, int, int, void* asked) {
   return -1;
 }
 
-using ReadPem = EVP_PKEY* (*)(std::FILE*, EVP_PKEY**, pem_password_cb*, void*);
+/// Does not wait for somebody to write into a pipe; who can write a public key decides what runs.
+OrClause<File> open_keys(const std::string& path) {
+  const int opened = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+  if (opened < 0) return error_text(errno);
+  File file{::fdopen(opened, "r")};
+
+  struct stat found {};
+
+  if (!file || ::fstat(opened, &found) != 0) return error_text(errno);
+  if (!S_ISREG(found.st_mode)) return std::string{"it is no regular file"};
+  if (!is_trusted_user(found.st_uid)) return "it belongs to user " + std::to_string(found.st_uid);
+  if ((found.st_mode & (S_IWGRP | S_IWOTH)) != 0)
+    return std::string{"others than its owner can write it: chmod go-w"};
+  return file;
+}
+
+/// All that `read` finds in `file`, one at least.
+OrClause<std::vector<Key>>
+read_keys(std::FILE* file, decltype(&PEM_read_PUBKEY) read, const char* kind) {
+  std::vector<Key> keys;
+  bool encrypted = false;
+  while (Key key{read(file, nullptr, &no_password, &encrypted)})
+    keys.push_back(std::move(key));
+  ERR_clear_error();
+  if (!keys.empty()) return keys;
+  if (encrypted)
+    return std::string{"it is encrypted, and nobody is asked for a password here: sign with "
+                       "\"openssl pkeyutl -sign -rawin -inkey KEY -in FILE -out FILE.sig\""};
+  return std::string{"it holds no "} + kind + " key in PEM";
+}
+
+/// One at least.
+OrClause<std::vector<Key>> of_ed25519(std::vector<Key> keys) {
+  std::erase_if(
+      keys, [](const Key& key) { return EVP_PKEY_get_id(key.get()) != EVP_PKEY_ED25519; });
+  if (keys.empty()) return std::string{"it is no Ed25519 key"};
+  return keys;
+}
 
 /// Those that begin in `file` (RFC 7468, 13), whole or not: OpenSSL stops at a damaged one as it
 /// does at the end.
@@ -50,36 +92,22 @@ std::size_t count_public_keys(std::FILE* file) {
   return count;
 }
 
-/// All of Ed25519 in the file, one at least. Does not wait for somebody to write into a pipe; who
-/// can write a public key decides what runs.
-boost::system::result<std::vector<Key>, std::string>
-read_keys(const std::string& path, ReadPem read, const char* kind) {
-  const int opened = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-  if (opened < 0) return error_text(errno);
-  const std::unique_ptr<std::FILE, Free> file{::fdopen(opened, "r")};
-
-  struct stat found {};
-
-  if (!file || ::fstat(opened, &found) != 0) return error_text(errno);
-  if (!S_ISREG(found.st_mode)) return std::string{"it is no regular file"};
-  if (!is_trusted_user(found.st_uid)) return "it belongs to user " + std::to_string(found.st_uid);
-  if ((found.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-    return std::string{"others than its owner can write it: chmod go-w"};
-  std::vector<Key> keys;
-  bool encrypted = false;
-  while (Key key{read(file.get(), nullptr, &no_password, &encrypted)})
-    keys.push_back(std::move(key));
-  ERR_clear_error();
-  if (keys.empty() && encrypted)
-    return std::string{"it is encrypted, and nobody is asked for a password here: sign with "
-                       "\"openssl pkeyutl -sign -rawin -inkey KEY -in FILE -out FILE.sig\""};
-  if (keys.empty()) return std::string{"it holds no "} + kind + " key in PEM";
-  if (read == &PEM_read_PUBKEY && keys.size() < count_public_keys(file.get()))
+OrClause<std::vector<Key>> public_keys(const std::string& path) {
+  const auto file = open_keys(path);
+  if (!file) return file.error();
+  auto keys = read_keys(file->get(), &PEM_read_PUBKEY, "public");
+  if (!keys) return keys;
+  if (keys->size() < count_public_keys(file->get()))
     return std::string{"one of the keys in it is cut off or damaged: write the file anew"};
-  std::erase_if(
-      keys, [](const Key& key) { return EVP_PKEY_get_id(key.get()) != EVP_PKEY_ED25519; });
-  if (keys.empty()) return std::string{"it is no Ed25519 key"};
-  return keys;
+  return of_ed25519(*std::move(keys));
+}
+
+OrClause<std::vector<Key>> private_keys(const std::string& path) {
+  const auto file = open_keys(path);
+  if (!file) return file.error();
+  auto keys = read_keys(file->get(), &PEM_read_PrivateKey, "private");
+  if (!keys) return keys;
+  return of_ed25519(*std::move(keys));
 }
 
 const unsigned char* bytes_of(const void* data) {
@@ -117,7 +145,7 @@ judge_trust(std::string_view plugin, const TrustEvidence& evidence, const TrustT
   }
   bool good = false;
   for (const auto& file : terms.keys) {
-    const auto keys = read_keys(file, &PEM_read_PUBKEY, "public");
+    const auto keys = public_keys(file);
     if (!keys) return refuse(KeyUnusable, plugin, {file, keys.error()});
     for (const auto& key : *keys)
       good |= verifies(key.get(), evidence);
@@ -128,7 +156,7 @@ judge_trust(std::string_view plugin, const TrustEvidence& evidence, const TrustT
 
 boost::system::result<std::string, KeyFault>
 sign(std::span<const std::byte> bytes, const std::string& key_file) {
-  const auto keys = read_keys(key_file, &PEM_read_PrivateKey, "private");
+  const auto keys = private_keys(key_file);
   if (!keys) return KeyFault{keys.error()};
   const Context context{EVP_MD_CTX_new()};
   std::string signature(kSignatureSize, '\0');
