@@ -47,7 +47,7 @@ struct ReloadDraft {
 
   // From planning.hpp on:
   RouteTable routes{};
-  const FreshPlugin* refused = nullptr; ///< that could not change hands, before any has let go
+  const FreshPlugin* refused = nullptr; ///< by the plan or the flip, before any has let go
 
   // From changeover.hpp on:
   std::vector<const FreshPlugin*> changed{}; ///< those that have changed hands, in this order
