@@ -1,6 +1,7 @@
 #include <host/cluster/cluster.hpp>
 #include <host/cluster/plugin_commands.hpp>
 #include <host/config/parse.hpp>
+#include <host/control/request.hpp>
 #include <host/control/server.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/crash/signal_stack.hpp>
@@ -9,6 +10,7 @@
 #include <host/loop/memory_trim.hpp>
 #include <host/plugin/file_descriptor.hpp>
 #include <host/reload/reloads.hpp>
+#include <host/serve/requests.hpp>
 #include <host/serve/run.hpp>
 #include <host/serve/server.hpp>
 #include <host/serve/supervisor.hpp>
@@ -19,9 +21,6 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/json/array.hpp>
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 #include <spdlog/spdlog.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -37,7 +36,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
@@ -59,66 +57,6 @@ constexpr std::chrono::seconds kStopMargin{10};
 /// Of each generation: drain(), abort_all(), stop() and destroy().
 constexpr int kCallsToEnd = 4;
 
-bool flag(const json::object& request, std::string_view key) {
-  const auto* value = request.if_contains(key);
-  return value != nullptr && *value == true;
-}
-
-/// By what they are, or by their names where this process may not look.
-bool is_same(const std::string& one, const std::string& other) {
-  namespace fs = std::filesystem;
-  std::error_code hidden;
-  const bool same = fs::equivalent(one, other, hidden);
-  if (!hidden) return same;
-  std::error_code gone; // the working directory
-  const auto named = fs::absolute(one, gone).lexically_normal();
-  return !gone && named == fs::absolute(other, gone).lexically_normal();
-}
-
-/// Where a request names the configuration that it means: the "file" of any command but a reload is
-/// its own, or a plugin's.
-std::string_view key_of_config(const json::object& request) {
-  return text(request, "command") == "reload" ? "file" : "served_file";
-}
-
-bool is_utf8(const json::array& values) {
-  boost::system::error_code invalid;
-  static_cast<void>(json::parse(json::serialize(values), invalid));
-  return !invalid;
-}
-
-/// Whoever has meant `"dry_run": "true"` is not to get what happens without it.
-std::optional<std::string> mistaken(const json::object& request) {
-  const auto command = text(request, "command");
-  for (const auto& member : request) { // paths that the host follows are bytes
-    const std::string key{member.key()};
-    const bool is_path =
-        key == key_of_config(request) || (key == "library" && command.starts_with("plugin."));
-    if (!is_path && !is_utf8({key, member.value()})) return '"' + key + "\" takes UTF-8";
-  }
-  if (command != "reload" && !command.starts_with("plugin.") && !command.starts_with("cluster."))
-    return std::nullopt;
-  for (const std::string key : {"dry_run", "keep", "discard", "or_later", "voter"}) {
-    const auto* value = request.if_contains(key);
-    if (value != nullptr && !value->is_bool()) return '"' + key + "\" takes true or false";
-  }
-  for (const std::string key : {"name", "library", "file", "served_file", "id", "address"}) {
-    const auto* value = request.if_contains(key);
-    if (value == nullptr) continue;
-    if (!value->is_string() || value->get_string().find('\0') != json::string::npos)
-      return '"' + key + "\" takes a string without NUL";
-  }
-  const bool plans = command == "reload" || command == "plugin.swap" || command == "plugin.canary";
-  if (flag(request, "dry_run") && !plans) return command + R"( takes no "dry_run")";
-  if (flag(request, "keep") && flag(request, "discard")) return R"("keep" excludes "discard")";
-  return std::nullopt;
-}
-
-bool is_about(const json::object& request, const Config& config) {
-  const auto asked = text(request, key_of_config(request));
-  return asked.empty() || is_same(asked, config.file);
-}
-
 /// Whether SIGHUP would do what `request` asks for, and it takes that.
 bool may_come_later(const json::object& request, const Config& config) {
   return text(request, "command") == "reload" && flag(request, "or_later") &&
@@ -128,77 +66,6 @@ bool may_come_later(const json::object& request, const Config& config) {
 spdlog::level::level_enum level_of(ReloadEnd how) {
   if (how == ReloadEnd::Done) return spdlog::level::info;
   return how == ReloadEnd::DoneBut ? spdlog::level::warn : spdlog::level::err;
-}
-
-/// `status` with what is remembered of plugins that were swapped.
-json::object with_records(json::object status, const SwapRecords& records) {
-  for (auto& each : status.at("plugins").as_array()) {
-    auto& plugin = each.as_object();
-    if (auto swapped = records.describe(plugin.at("name").as_string()); !swapped.empty())
-      plugin["swapped"] = std::move(swapped);
-  }
-  if (!records.unsaved().empty()) status.at("warnings").as_array().emplace_back(records.unsaved());
-  return status;
-}
-
-/// Answers a request of the command line. Shapes: host/control/README.md.
-ControlReply answer(
-    Server& server,
-    Swaps& swaps,
-    Reloads& reloads,
-    const SwapRecords& records,
-    Cluster& cluster,
-    const PluginCommands& plugins,
-    const json::object& request) {
-  constexpr std::string_view kOfCluster = "cluster.";
-  const auto command = text(request, "command");
-  if (!is_about(request, server.config())) {
-    const auto* remedy =
-        command == "reload"
-            ? "\"switchyard check --config FILE\" judges another file"
-            : "ask another one from the directory in which it runs, or with --socket";
-    return failure("this server follows " + server.config().file + "; " + remedy);
-  }
-  if (command.starts_with(kOfCluster)) {
-    return cluster.answer(std::string_view{command}.substr(kOfCluster.size()), request);
-  }
-  const auto name = text(request, "name");
-  if (command == "status") return with_records(server.status(), records);
-  if (command == "metrics") return json::object{{"text", server.metrics()}};
-  if (command == "plugin.list")
-    return json::object{{"plugins", with_records(server.status(), records)["plugins"]}};
-  if (command == "reload") {
-    const auto swapped = flag(request, "keep")      ? Swapped::Keep
-                         : flag(request, "discard") ? Swapped::Discard
-                                                    : Swapped::Ask;
-    return reloads.reload(swapped, flag(request, "dry_run"));
-  }
-  const auto swap = [&](std::optional<CanaryTerms> canary) {
-    const auto library = text(request, "library");
-    return flag(request, "dry_run") ? swaps.plan(name, library, canary.has_value())
-                                    : swaps.swap(name, library, canary);
-  };
-  if (command == "plugin.swap") return swap(std::nullopt);
-  if (command == "plugin.canary") {
-    const auto terms = canary_terms(request);
-    return terms ? swap(*terms) : failure(terms.error());
-  }
-  if (command == "plugin.rollback") return swaps.take_back(name);
-  if (command == "plugin.call_off") return swaps.call_off(name);
-  if (command == "plugin.why") {
-    auto plugin = server.plugin_status(name);
-    if (!plugin) return failure("no plugin is named '" + name + "' in the configuration");
-    if (auto swapped = records.describe(name); !swapped.empty())
-      (*plugin)["swapped"] = std::move(swapped);
-    if (auto last = swaps.last(name); !last.empty()) (*plugin)["last_swap"] = std::move(last);
-    return json::object{{"plugin", std::move(*plugin)}};
-  }
-  if (command.find('.') != std::string::npos && !command.starts_with("plugin.")) {
-    auto passed_on = request;
-    passed_on.erase(key_of_config(request));
-    return plugins.answer(command, passed_on);
-  }
-  return failure("this server does not know the command '" + command + "'");
 }
 
 /// The main thread: signals and the command line, until a signal has ended the server.
@@ -314,12 +181,12 @@ private:
 
   ControlReply dispatch(const json::object& request) {
     if (!swaps_) return failure("the server is starting or stopping");
-    if (const auto mistake = mistaken(request)) return failure(*mistake);
+    if (const auto mistake = mistake_in(request)) return failure(*mistake);
     if (const auto why = reload_waits(); why && may_come_later(request, config_)) {
       hang_up();
       return json::object{{"postponed", *why}};
     }
-    return answer(server_, *swaps_, *reloads_, *records_, *cluster_, *plugins_, request);
+    return Requests{server_, *swaps_, *reloads_, *records_, *cluster_, *plugins_}.answer(request);
   }
 
   /// Somebody has cleaned up, and there would be no swap until a restart. A directory that has gone
