@@ -139,7 +139,8 @@ void try_configurations(const PluginCheck& trial, const Examined& plugin, CaseRe
       .manifest = plugin.manifest_text,
       .platform = plugin.platform,
       .config = trial.config,
-      .config_place = "--config"};
+      .config_place = "--config",
+      .unloads = trial.isolation == Isolation::None};
   if (const auto taken = probe_plugin(request, kProbeLimit); !taken)
     return result.find(without_name(taken.error(), name));
 

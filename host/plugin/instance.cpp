@@ -393,7 +393,8 @@ OrRefusal<void> Instance::probe() {
        .manifest = s.verified->manifest_text,
        .platform = s.verified->platform,
        .config = s.settings(),
-       .config_place = s.place()},
+       .config_place = s.place(),
+       .unloads = s.config.isolation == Isolation::None},
       (s.coming ? *s.coming : s.around.config).limits.probe_timeout);
   if (!probed) {
     s.file.reset();

@@ -38,7 +38,8 @@ std::string request_text(const ProbeRequest& request) {
       {"manifest", request.manifest},
       {"platform", json::array(request.platform.begin(), request.platform.end())},
       {"config", request.config},
-      {"config_place", request.config_place}});
+      {"config_place", request.config_place},
+      {"unloads", request.unloads}});
 }
 
 /// Takes what is there, but no more than a pipe holds (pipe(7)): one that is filled as fast as it

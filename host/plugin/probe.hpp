@@ -17,11 +17,12 @@ struct ProbeRequest {
   std::vector<std::string> platform; ///< sonames of the platform libraries it needs
   std::string config;                ///< JSON
   std::string config_place;          ///< "plugins.toml:12"
+  bool unloads = true;               ///< false: as of an isolated plugin, its destructors never run
 };
 
-/// Tries a plugin in a child process: loads it, judges its descriptor and lets it judge its
-/// configuration. The child has nothing of ours but the request, and is killed after `limit`.
-/// Whatever it does ends in a refusal. `program` hands argv[1] == kProbeCommand over to
+/// Tries a plugin in a child process: loads it, judges its descriptor, lets it judge its
+/// configuration and unloads it. The child has nothing of ours but the request, and is killed after
+/// `limit`. Whatever it does ends in a refusal. `program` hands argv[1] == kProbeCommand over to
 /// run_probe().
 [[nodiscard]] OrRefusal<void> probe_plugin(
     const ProbeRequest& request,

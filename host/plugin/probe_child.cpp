@@ -85,17 +85,18 @@ OrRefusal<void> judge(const json::object& request) {
   VerifiedPlugin verified{*parse_manifest(text("manifest")), text("manifest"), {}};
   for (const auto& soname : request.at("platform").as_array())
     verified.platform.emplace_back(soname.as_string());
+  const bool unloads = request.at("unloads").as_bool();
 
   say({{"step", "while it was loaded"}});
-  const auto library = Library::open(plugin, path, text("staged"), verified.platform);
+  auto library = Library::open(plugin, path, text("staged"), verified.platform);
   if (!library) return library.error();
   say({{"step", "while its descriptor was read"}});
-  if (auto judged = check_descriptor(plugin, path, library->descriptor(), verified); !judged) {
-    return judged;
-  }
+  const auto& descriptor = library->descriptor();
+  if (!unloads) library->retain();
+  if (auto judged = check_descriptor(plugin, path, descriptor, verified); !judged) return judged;
   say({{"step", "in check_config()"}});
-  auto judged = check_config(plugin, text("config_place"), library->descriptor(), text("config"));
-  say({{"step", "while it was unloaded"}});
+  auto judged = check_config(plugin, text("config_place"), descriptor, text("config"));
+  if (unloads) say({{"step", "while it was unloaded"}});
   return judged;
 }
 

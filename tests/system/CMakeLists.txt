@@ -46,7 +46,7 @@ function(switchyard_versions name source manifest)
 endfunction()
 
 set(faults crash_in_probe crash_in_init trap_in_activate fail_in_init hang_in_init shout_in_init unwell turns_bad crash_in_serve crash_in_health hang_in_health recurses
-  hang_in_serve hang_in_destructor hang_in_drain leak_connections refuse_connections thread_local thread_key linger_on_loop deadlocks waits_at_gate nice_in_probe nice_in_init
+  hang_in_serve crash_in_destructor hang_in_destructor hang_in_drain leak_connections refuse_connections thread_local thread_key linger_on_loop deadlocks waits_at_gate nice_in_probe nice_in_init
   throw_in_serve block_in_drain exit_in_serve child_crashes slow_to_begin slow_in_serve counts_much backtrace fails_late
   logs_much overflows gives_up)
 switchyard_versions(swapped swapped swapped/manifest.json good ${faults})

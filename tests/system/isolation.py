@@ -392,7 +392,7 @@ class Versions(VersionCase):
 
     INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_fail_in_init", "swapped_hang_in_init", "swapped_shout_in_init", "swapped_unwell",
                  "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve", "swapped_slow_to_begin", "swapped_backtrace",
-                 "swapped_slow_in_serve")
+                 "swapped_slow_in_serve", "swapped_crash_in_destructor")
 
     def write(self, host=(), limits=(), swap=(), **settings):
         settings = {"library": self.good, "isolation": "process", **settings}
@@ -408,6 +408,17 @@ class Versions(VersionCase):
     def kill_and_see_it_back(self):
         os.kill(self.plugin()["process"]["pid"], signal.SIGKILL)
         self.assertTrue(settles(lambda: self.plugin()["process"]["restarts"] == 1))
+
+    def test_one_that_cannot_be_unloaded_is_not(self):
+        file = self.directory / "swapped_crash_in_destructor.so"
+        self.write(library=file, isolation="none")
+        self.assertIn("while it was unloaded", self.refused())
+        self.write(library=file)
+        server = self.start()
+        self.swap()
+        self.assertEqual(self.says(), b"crash_in_destructor\n")
+        server.child.terminate()
+        self.assertEqual(server.wait(), 0)
 
     def swap_while_one_waits(self):
         process = self.start()

@@ -258,6 +258,12 @@ static int descend(const volatile char* above, int depth) {
 }
 #endif
 
+#if defined(CRASH_IN_DESTRUCTOR)
+__attribute__((destructor)) static void unloaded(void) {
+  abort(); /* as a static std::thread does that nobody has joined */
+}
+#endif
+
 #if defined(HANG_IN_DESTRUCTOR)
 static int has_served; /* so that no trial process finds it */
 
