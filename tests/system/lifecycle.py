@@ -119,6 +119,12 @@ class Loops(unittest.TestCase):
             wire.ping(connection, opening=bytes([RPC]))
 
 
+class InheritedSignals(unittest.TestCase):
+    def test_plugins_are_tried_although_sigchld_is_ignored(self):
+        with Server(under=("env", "--ignore-signal=CHLD")) as server:
+            command("plugin", "swap", "netrpc", "--socket", server.socket)
+
+
 class Supervisor(unittest.TestCase):
     def setUp(self):
         self.told = self.enterContext(wire.socket.socket(wire.socket.AF_UNIX, wire.socket.SOCK_DGRAM))
