@@ -351,6 +351,7 @@ private:
 
 void run_isolated() {
   std::signal(SIGPIPE, SIG_IGN); // a peer that has gone is an error code of the write
+  std::signal(SIGXFSZ, SIG_IGN); // and so is a file beyond `ulimit -f`
   // A service is told to stop by a signal to each of its processes: when this one ends, the host
   // says.
   for (const int of_the_host : {SIGTERM, SIGINT, SIGHUP})

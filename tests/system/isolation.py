@@ -86,6 +86,14 @@ class Serving(unittest.TestCase):
         with Server(plugins=ECHO) as server:
             self.assertEqual(os.getpriority(os.PRIO_PROCESS, process_of(server)), os.getpriority(os.PRIO_PROCESS, server.pid))
 
+    def test_outlives_the_signals_of_a_failed_write_as_the_server_does(self):
+        with Server(plugins=ECHO) as server:
+            process = process_of(server)
+            for of_a_write in (signal.SIGPIPE, signal.SIGXFSZ):
+                os.kill(process, of_a_write)
+            self.assertEqual(echo(server.address, STREAM), b"")
+            self.assertEqual(process_of(server), process)
+
     def test_both_modes_under_tls(self):
         with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
             authority = Authority(pathlib.Path(scratch) / "ca")
