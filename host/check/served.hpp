@@ -102,7 +102,7 @@ public:
   [[nodiscard]] std::string ended_early();
 
   /// What the plugin left behind when it was unloaded, in the host's words: "1 thread left"; one
-  /// for each generation that had to stay.
+  /// for each generation that had to stay, but no more in a second than its log takes.
   [[nodiscard]] std::vector<std::string> retained() const;
 
   /// What the host had to do for generations of it that left, in its words: "did not drain within

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <initializer_list>
 #include <poll.h>
 
 namespace switchyard::host {
@@ -24,18 +25,26 @@ constexpr auto kLeaveLimit = 40s;
 constexpr auto kAnswerLimit = 10s;
 constexpr int kAfterProvidersMs = 300; ///< for its threads and timers to call them
 
+/// How many of `plugin`, as Served::plugin() tells it, are in one of `states`. None when the server
+/// has gone, which is seen elsewhere.
+std::size_t
+generations_in(const boost::json::object& plugin, std::initializer_list<std::string_view> states) {
+  const auto* generations = plugin.if_contains("generations");
+  if (generations == nullptr) return 0;
+  const auto count = std::ranges::count_if(generations->as_array(), [&](const auto& each) {
+    return std::ranges::find(states, std::string_view{each.at("state").as_string()}) !=
+           states.end();
+  });
+  return static_cast<std::size_t>(count);
+}
+
 /// Waits until no swap is under way and the old generation has left; false when it has not within
 /// the limit.
 bool left(const Served& served, std::string_view name = kUnderTrial) {
   const auto deadline = Clock::now() + kLeaveLimit;
   for (;;) {
     const auto plugin = served.plugin(name);
-    const auto* generations = plugin.if_contains("generations");
-    if (generations == nullptr) return true; // the server has gone, which is seen elsewhere
-    const auto going = std::ranges::count_if(generations->as_array(), [](const auto& each) {
-      return each.at("state") == "draining" || each.at("state") == "warm" ||
-             each.at("state") == "stopped";
-    });
+    const auto going = generations_in(plugin, {"draining", "warm", "stopped"});
     const auto* last = plugin.if_contains("last_swap");
     if (going == 0 && (last == nullptr || last->at("result") != "under way")) return true;
     if (Clock::now() > deadline) return false;
@@ -175,7 +184,9 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   while (done < trial.swaps) {
     if (!swap_once(*served, plugin, done + 1, result)) break;
     if (++done == kWarm) before = served->state();
-    if (served->retained().size() >= (plugin.rust ? kRetainedInRust : kRetainedTold)) break;
+    if (generations_in(served->plugin(), {"retained"}) >=
+        (plugin.rust ? kRetainedInRust : kRetainedTold))
+      break;
   }
   result.did = std::to_string(done) + " swaps";
   if (result.verdict == Verdict::Found) return;

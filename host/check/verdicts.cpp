@@ -81,7 +81,7 @@ void judge_retained(const Served& served, const Examined& plugin, CaseResult& re
   const auto fault = std::ranges::find_if_not(reasons, excused);
   const auto& reason = fault != reasons.end() ? *fault : reasons.front();
   std::string sentence = "its code had to stay in memory";
-  if (times > 1) sentence += ' ' + std::to_string(times) + " times";
+  if (times > 1) sentence += " at least " + std::to_string(times) + " times";
   sentence += ": " + said_by_host(reason);
   if (excused(reason))
     result.notes.push_back(

@@ -163,6 +163,7 @@ class Templates(unittest.TestCase):
 
     def test_what_rusts_runtime_retains_is_no_failure(self):
         plugin = self.rust_that_greets_after("drop(std::thread::current());")
+        run(scratch.name, "strip", str(plugin))  # a small file is swapped more often in a second than the log tells
         plugin.chmod(0o644)
         report = run(scratch.name, "switchyard-plugin", "check", "--quick", str(plugin))
         self.assertIn("Rust's standard library has made a thread-local", " ".join(report.split()))
