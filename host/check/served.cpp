@@ -160,7 +160,7 @@ std::string Served::wait_until_ready() {
     }
     if (ended_within(0ms)) {
       const auto ended = ended_early();
-      const auto refused = behind(log(), "refused: ");
+      const auto refused = behind(log(), "\nrefused: "); // a plugin's lines have a time in front
       return refused.empty() ? "while it was started " + ended : refused.front();
     }
     if (Clock::now() > deadline) return "it was not ready within a minute";

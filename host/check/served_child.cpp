@@ -71,7 +71,7 @@ int serve_on_trial() {
   if (request.at("isolated").as_bool()) config.plugins.back().isolation = Isolation::Process;
   return run(config, [](const std::vector<std::string>& sentences) {
     for (const auto& sentence : sentences)
-      std::fprintf(stderr, "refused: %s\n", sentence.c_str());
+      std::fprintf(stderr, "\nrefused: %s\n", sentence.c_str()); // the plugin may have begun a line
   });
 }
 

@@ -22,6 +22,7 @@ SITE = r" in a call of the plugin at offset 0x[0-9a-f]+ \(addr2line .*\) on thre
 # version -> (case, finding)
 FAULTS = {
     "adopts_and_fails": ("life", r"^init\(\) failed: it does not say why$"),
+    "misses_its_backend": ("life", r"^init\(\) failed"),
     "leaves_a_descriptor": ("swaps", r"^\d+ descriptors more are open after 10 swaps \(.*/dev/null\): close what the plugin opens$"),
     "leaves_a_descriptor_each": ("connections", r"descriptors more are open after 200 connections"),
     "leaves_memory": ("swaps", r"^\d+ KiB of memory stay behind with each swap: free in destroy\(\)"),

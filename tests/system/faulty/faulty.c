@@ -96,6 +96,10 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
   if (pthread_create(&thread, NULL, run_on, NULL) != 0) return SY_INTERNAL;
 #elif defined(IMPORTS_ALARM)
   alarm(0);
+#elif defined(MISSES_ITS_BACKEND)
+  host->log(host, SY_LOG_WARN, (sy_string){"connection refused: db:5432", 27});
+  free(*made);
+  return SY_INTERNAL;
 #elif defined(ADOPTS_AND_FAILS)
   sem_init(&adopted, 0, 0);
   if ((*made)->loops->post(host, 0, adopt_one, *made) == SY_OK) sem_wait(&adopted);
