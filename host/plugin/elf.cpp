@@ -143,13 +143,12 @@ private:
     if (spent_ > kReadingsMax * bytes_.size()) malformed(what);
   }
 
+  /// Not by the alignment of their segment: mold puts all notes into one, and gives it that of
+  /// GNU's properties, 8. Those have no padding, and so read the same.
   void read_notes() {
+    const auto aligned = [](std::uint64_t size) { return (size + 3) / 4 * 4; };
     for (const auto& segment : segments_) {
       if (segment.p_type != PT_NOTE) continue;
-      const std::uint64_t alignment = segment.p_align == 8 ? 8 : 4;
-      const auto aligned = [&](std::uint64_t size) {
-        return (size + alignment - 1) / alignment * alignment;
-      };
       Range rest{segment.p_offset, segment.p_filesz};
       spend(rest.size, "note");
       while (rest.size >= sizeof(Elf64_Nhdr)) {

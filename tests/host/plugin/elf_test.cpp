@@ -151,6 +151,22 @@ std::vector<Patch> patches_of(const std::string& file) {
   };
 }
 
+TEST(Elf, FindsTheManifestBehindABuildIdInASegmentAsMoldMakesIt) {
+  auto bytes = read_file(fixture("one"));
+  Elf64_Ehdr header;
+  std::memcpy(&header, bytes.data(), sizeof header);
+  for (std::size_t number = 0; number < header.e_phnum; ++number) {
+    auto* const place = bytes.data() + header.e_phoff + number * sizeof(Elf64_Phdr);
+    Elf64_Phdr segment;
+    std::memcpy(&segment, place, sizeof segment);
+    if (segment.p_type == PT_NOTE) segment.p_align = 8;
+    std::memcpy(place, &segment, sizeof segment);
+  }
+  const auto file = read_elf(as_span(bytes));
+  ASSERT_TRUE(file) << file.error().what;
+  EXPECT_EQ(file->manifests.size(), 1U);
+}
+
 TEST(Elf, DoesNotReadTheSameNotesOverAndOver) {
   auto bytes = read_file(fixture("one"));
   bytes.resize(bytes.size() / 8 * 8 + 8);
