@@ -13,15 +13,18 @@ namespace {
 using enum RefusalCode;
 
 /// Whatever follows the name in "libNAME.so.6", or in "libNAME_part.so.6" for a family.
-constexpr std::array<std::string_view, 22> kPlatformLibraries{
+constexpr std::array<std::string_view, 25> kPlatformLibraries{
     "ld-linux-x86-64",
     "ld-linux-aarch64",
     "libc",
     "libm",
+    "libmvec",
     "libdl",
     "libpthread",
     "librt",
     "libresolv",
+    "libutil",
+    "libanl",
     "libgcc_s",
     "libstdc++",
     "libssl",
