@@ -195,6 +195,10 @@ constexpr std::array kSentences{
         "protocol {} claims tag {} at {}, which means TLS: give it another one than 3 and 20 to "
         "23"},
     Sentence{
+        ProtocolTaken,
+        "the name of protocol {} at {} is taken by plugin {} at {}: enable only one of them, or "
+        "rename the protocol in the manifest of one"},
+    Sentence{
         RouteTaken,
         "{} of protocol {} at {} is taken by protocol {} of plugin {} at {}: give one of them "
         "another with [[plugin.NAME.route]]"},

@@ -79,6 +79,7 @@ enum class RefusalCode : std::uint8_t {
   LeaseHeld,
   // between plugins and with plugins.toml
   TagReserved,
+  ProtocolTaken,
   RouteTaken,
   RouteUnknown,
   ListenerUnknown,

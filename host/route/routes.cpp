@@ -57,9 +57,8 @@ routes_of(const Config& config, std::size_t number, const Manifest& manifest) {
   return routes;
 }
 
-/// What `route` and `earlier` both claim; empty when nothing.
+/// The tag or ALPN name that `route` and `earlier` both claim; empty when none.
 std::string clash(const Route& route, const Route& earlier) {
-  if (route.protocol == earlier.protocol) return "the name";
   if (route.tag && route.tag == earlier.tag) return "tag " + std::to_string(*route.tag);
   if (route.alpn && route.alpn == earlier.alpn) return "ALPN name \"" + *route.alpn + '"';
   return {};
@@ -69,8 +68,18 @@ std::optional<Refusal>
 taken(const Config& config, const std::vector<Route>& routes, const std::vector<Route>& earlier) {
   for (const auto& route : routes) {
     for (const auto& other : earlier) {
+      if (&route == &other) continue;
+      if (route.protocol == other.protocol) { // no route of plugins.toml changes that
+        return refuse(
+            ProtocolTaken,
+            config.plugins[route.plugin].name,
+            {route.protocol,
+             config.at(route.place),
+             config.plugins[other.plugin].name,
+             config.at(other.place)});
+      }
       const auto what = clash(route, other);
-      if (what.empty() || &route == &other) continue;
+      if (what.empty()) continue;
       return refuse(
           RouteTaken,
           config.plugins[route.plugin].name,

@@ -327,8 +327,8 @@ INSTANTIATE_TEST_SUITE_P(
               enable_all(yard, {"name", "name_too"});
             },
             {"plugin name_too: the name of protocol test.name at plugins.toml:30 is taken by "
-             "protocol test.name of plugin name at plugins.toml:20: give one of them another with "
-             "[[plugin.NAME.route]]"}},
+             "plugin name at plugins.toml:20: enable only one of them, or rename the protocol in "
+             "the manifest of one"}},
         Wrong{
             "tag_of_tls",
             [](Yard& yard) { enable_all(yard, {"tag_22"}); },
