@@ -114,6 +114,20 @@ write_files(std::span<const FileToWrite> files, Existing existing) {
   return {};
 }
 
+boost::system::result<void> make_directories(const std::string& path) {
+  if (struct stat found{}; ::stat(path.c_str(), &found) == 0) {
+    if (S_ISDIR(found.st_mode)) return {};
+    return boost::system::error_code{ENOTDIR, boost::system::system_category()};
+  }
+  if (errno != ENOENT) return last_error();
+  if (const auto slash = path.rfind('/'); slash != path.npos && slash != 0) {
+    if (auto above = make_directories(path.substr(0, slash)); !above) return above;
+  }
+  // It is there by now if `path` ends in "/" or ".", or another process has been faster.
+  if (::mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) return last_error();
+  return {};
+}
+
 boost::system::result<void> make_durable(const std::string& path) {
   if (sync_file(path) && sync_directory_of(path)) return {};
   return last_error();

@@ -37,6 +37,10 @@ struct Unwritten {
 [[nodiscard]] boost::system::result<void, Unwritten>
 write_files(std::span<const FileToWrite> files, Existing existing);
 
+/// Makes the directory `path` and those above it that are missing. Whatever the umask allows, only
+/// their owner may write to them. Fails with what the system says.
+[[nodiscard]] boost::system::result<void> make_directories(const std::string& path);
+
 /// Has a file or a directory that is there outlast a loss of power, with its name. Fails with what
 /// the system says.
 [[nodiscard]] boost::system::result<void> make_durable(const std::string& path);

@@ -1,3 +1,4 @@
+#include <host/file/new_file.hpp>
 #include <host/file/read_directory.hpp>
 #include <host/file/trusted_user.hpp>
 #include <host/plugin/staging.hpp>
@@ -177,10 +178,9 @@ MappedFile::~MappedFile() {
 }
 
 OrRefusal<StagingDirectory> StagingDirectory::open(const std::string& data_dir) {
-  std::error_code ec;
   const auto path = staging_path(data_dir);
-  fs::create_directories(fs::path{path}.parent_path(), ec);
-  if (ec) return refuse(StagingUnusable, "", {path, ec.message()});
+  if (const auto made = make_directories(fs::path{path}.parent_path()); !made)
+    return refuse(StagingUnusable, "", {path, made.error().message()});
   if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
     return refuse(StagingUnusable, "", {path, error_text(errno)});
   if (auto refusal = judge_staging(path, ::geteuid())) return *std::move(refusal);

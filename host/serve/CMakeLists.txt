@@ -10,4 +10,4 @@ target_link_libraries(host_serve
   PUBLIC switchyard::host_config switchyard::host_connection switchyard::host_listen
     switchyard::host_log switchyard::host_plugin switchyard::host_route switchyard::host_services
     switchyard::host_sniff switchyard::host_tls
-  PRIVATE switchyard::host_cluster switchyard::host_control switchyard::host_crash switchyard::host_isolate switchyard::host_json switchyard::host_reload switchyard::host_swap prometheus-cpp::core switchyard_warnings)
+  PRIVATE switchyard::host_cluster switchyard::host_control switchyard::host_crash switchyard::host_file switchyard::host_isolate switchyard::host_json switchyard::host_reload switchyard::host_swap prometheus-cpp::core switchyard_warnings)

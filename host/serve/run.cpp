@@ -5,6 +5,7 @@
 #include <host/control/server.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/crash/signal_stack.hpp>
+#include <host/file/new_file.hpp>
 #include <host/file/trusted_user.hpp>
 #include <host/json/member.hpp>
 #include <host/loop/memory_trim.hpp>
@@ -80,9 +81,8 @@ public:
   /// Opens the control socket; a sentence when it cannot.
   std::optional<std::string> listen() {
     const auto& directory = config_.host.data_dir;
-    std::error_code error;
-    std::filesystem::create_directories(directory, error);
-    if (error) return "host.data_dir " + directory + " cannot be made: " + error.message();
+    if (const auto made = make_directories(directory); !made)
+      return "host.data_dir " + directory + " cannot be made: " + made.error().message();
 
     struct stat found {};
 

@@ -119,7 +119,13 @@ class Loops(unittest.TestCase):
             wire.ping(connection, opening=bytes([RPC]))
 
 
-class InheritedSignals(unittest.TestCase):
+class Inherited(unittest.TestCase):
+    """What outlasts the exec of whoever starts the server."""
+
+    def test_a_umask_that_lets_anybody_write(self):
+        with Server(under=("sh", "-c", 'umask 0; exec "$@"', "sh")) as server:
+            self.assertEqual(server.socket.parent.stat().st_mode & 0o777, 0o755)
+
     def test_plugins_are_tried_although_sigchld_is_ignored(self):
         with Server(under=("env", "--ignore-signal=CHLD")) as server:
             command("plugin", "swap", "netrpc", "--socket", server.socket)

@@ -93,5 +93,21 @@ TEST_F(NewFile, SaysWhyItCannotBeWritten) {
   EXPECT_EQ(names(), 1);
 }
 
+TEST_F(NewFile, DirectoriesAreTheirOwnersWhateverTheUmask) {
+  const auto before = ::umask(0);
+  for (const auto* below : {"/a/b", "/a/b", "/c//d/", "/e/.", "/f/../g"}) {
+    EXPECT_TRUE(make_directories(dir_ + below)) << below;
+    EXPECT_EQ(fs::status(dir_ + below).permissions(), fs::perms{0755}) << below;
+  }
+  ::umask(before);
+  EXPECT_EQ(fs::status(dir_ + "/a").permissions(), fs::perms{0755});
+}
+
+TEST_F(NewFile, NoDirectoryIsMadeWhereAFileIs) {
+  ASSERT_TRUE(write_file(path(), "x", 0600, Existing::Keep));
+  for (const auto* below : {"", "/a/b"})
+    EXPECT_EQ(make_directories(path() + below).error(), boost::system::errc::not_a_directory);
+}
+
 } // namespace
 } // namespace switchyard::host
