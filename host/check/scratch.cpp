@@ -44,7 +44,6 @@ in_scratch(const std::function<int()>& work, std::size_t path_max) {
   sigemptyset(&signals);
   for (const int signal : {SIGCHLD, SIGINT, SIGQUIT, SIGTERM, SIGHUP})
     sigaddset(&signals, signal);
-  std::signal(SIGCHLD, SIG_DFL); // ignored, it would leave nothing to wait for
   ::pthread_sigmask(SIG_BLOCK, &signals, &before);
   std::fflush(nullptr);
   const pid_t parent = ::getpid();

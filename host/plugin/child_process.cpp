@@ -48,15 +48,6 @@ void reap_later(pid_t held) {
   if (held != 0) all.push_back(held);
 }
 
-/// Whoever has started us may have ignored SIGCHLD, which outlasts exec: then the kernel reaps our
-/// children, and does not tell how they have ended (wait(2)).
-void keep_children_for_reaping() noexcept {
-  struct sigaction now {};
-
-  if (::sigaction(SIGCHLD, nullptr, &now) == 0 && now.sa_handler == SIG_IGN)
-    std::signal(SIGCHLD, SIG_DFL);
-}
-
 } // namespace
 
 FileDescriptor ChildProcess::moved_up(int number) {
@@ -67,7 +58,6 @@ FileDescriptor ChildProcess::moved_up(int number) {
 
 int ChildProcess::start(
     const std::string& program, std::string_view command, std::span<const int> files) {
-  keep_children_for_reaping();
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   int number = 0;

@@ -126,7 +126,12 @@ class Inherited(unittest.TestCase):
         with Server(under=("sh", "-c", 'umask 0; exec "$@"', "sh")) as server:
             self.assertEqual(server.socket.parent.stat().st_mode & 0o777, 0o755)
 
-    def test_plugins_are_tried_although_sigchld_is_ignored(self):
+    def test_a_sigterm_that_is_blocked(self):
+        with Server(under=("env", "--block-signal=TERM")) as server:
+            server.signal(signal.SIGTERM)
+            self.assertEqual(server.wait(), 0)
+
+    def test_a_sigchld_that_is_ignored(self):
         with Server(under=("env", "--ignore-signal=CHLD")) as server:
             command("plugin", "swap", "netrpc", "--socket", server.socket)
 
