@@ -109,6 +109,13 @@ void report(int signal, bool sent, const ucontext_t& context) noexcept {
   say(line);
 }
 
+/// The first process of a container outlives a signal that is only sent (pid_namespaces(7)).
+[[noreturn]] void end_by_a_fault() noexcept {
+  for (const int of_a_trap : {SIGILL, SIGTRAP})
+    std::signal(of_a_trap, SIG_DFL);
+  __builtin_trap();
+}
+
 void handle(int signal, siginfo_t* info, void* context) {
   leave_faulting_search();
   if (!reporting.exchange(true)) {
@@ -122,7 +129,9 @@ void handle(int signal, siginfo_t* info, void* context) {
   // As if this had not been here: the instruction is met again, or the signal sent again. A
   // breakpoint and a system call that a filter has refused lie behind the program counter.
   ::sigaction(signal, &before[static_cast<std::size_t>(signal)], nullptr);
-  if (info->si_code <= 0 || signal == SIGTRAP || signal == SIGSYS) ::raise(signal);
+  if (info->si_code > 0 && signal != SIGTRAP && signal != SIGSYS) return;
+  if (::getpid() == 1) end_by_a_fault();
+  ::raise(signal);
 }
 
 } // namespace

@@ -1,10 +1,14 @@
 #!/usr/bin/env python3
 """What a server that crashes says of itself, and what the next one knows of it."""
 
+import os
+import pathlib
 import signal
+import subprocess
 import unittest
 
-from server import SANITIZED
+from process import Process
+from server import BINARY, SANITIZED
 from versions import VersionCase
 
 
@@ -43,6 +47,19 @@ class Crash(VersionCase):
         process.signal(signal.SIGABRT)
         self.assertEqual(process.wait(), -signal.SIGABRT)
         self.assertRegex(process.log, r"crashed signal=6 \(SIGABRT\) thread=\S+ sent by another process")
+
+    def test_ends_the_first_process_of_a_container_too(self):
+        container = ["unshare", "--pid", "--kill-child", "--mount-proc"]
+        if subprocess.run([*container, "true"], capture_output=True).returncode != 0:
+            self.skipTest("this user may make no namespace of processes")
+        self.write()
+        process = Process([*container, BINARY, "serve", "--config", self.file])
+        self.addCleanup(process.kill)
+        process.wait_for_line(r"\bready\b")
+        first = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text()
+        os.kill(int(first), signal.SIGABRT)
+        self.assertIn(-process.wait(), (signal.SIGILL, signal.SIGTRAP))
+        self.assertIn("crashed signal=6 (SIGABRT)", process.log)
 
     def test_names_the_plugin_and_the_last_call_into_it(self):
         self.write(library=self.directory / "swapped_crash_in_serve.so")
