@@ -32,7 +32,8 @@ std::optional<Refusal> judge_directory(const PluginSource& source, int file) {
   struct stat found {};
 
   if (ec || ::stat(directory.c_str(), &found) != 0) {
-    const auto why = ec ? ec.message() : error_text(errno);
+    const auto why = ec ? "/proc, which tells where it is, has to be mounted (" + ec.message() + ')'
+                        : error_text(errno);
     return refuse(FileUnreadable, source.plugin, {source.path, why});
   }
   if (!is_trusted_user(found.st_uid)) {
