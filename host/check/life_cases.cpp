@@ -30,15 +30,10 @@ std::vector<Peer> open_on(const Served& served, const Examined& plugin) {
 } // namespace
 
 void live_and_end(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
-  auto wanted = served_plugin(trial, plugin);
-  wanted.drain_ms = kLonelyDrainMs;
-  auto served = Served::start(wanted);
+  auto served = Served::start(served_plugin(trial, plugin));
   if (!served) return result.find(said_by_host(served.error()));
   result.did = "init, start, activate, drain, stop, unload";
-  served->signal(SIGTERM);
-  const std::string when = "after a life without a connection";
-  judge_end(*served, plugin, when, result);
-  judge_drained(*served, when, result);
+  end_and_judge(*served, plugin, "after a life without a connection", result);
 }
 
 void end_while_serving(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {

@@ -31,7 +31,8 @@ struct ServedPlugin {
   std::string config; ///< JSON object
   std::vector<OtherPlugin> with{};
   std::vector<std::string> protocols{};
-  std::uint64_t drain_ms = 2'000; ///< from the drain until connections are cut
+  /// From the drain until connections are cut: what one without peers may take on a busy machine.
+  std::uint64_t drain_ms = 10'000;
   Isolation isolation = Isolation::None;
   bool hands_back = false; ///< every hand-over of an exclusive plugin fails once it is made
 };

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <csignal>
 #include <initializer_list>
 #include <poll.h>
 
@@ -148,8 +147,7 @@ void swap_providers(const PluginCheck& trial, const Examined& plugin, CaseResult
         "after a swap of its providers, it gave the answer of its trial no more: "
         "what the old one had handed out says SY_REVOKED, and is to be opened anew"));
   }
-  served->signal(SIGTERM);
-  judge_end(*served, plugin, when, result);
+  end_and_judge(*served, plugin, when, result);
 }
 
 /// What no swap that succeeds asks of an exclusive plugin: to go on after its quiesce().
@@ -168,16 +166,13 @@ void hand_back(const PluginCheck& trial, const Examined& plugin, CaseResult& res
         when + ", the old generation did not serve again: take_over() also comes to an instance "
                "that has quiesced, and must undo that"));
   }
-  served->signal(SIGTERM);
-  judge_end(*served, plugin, when, result);
+  end_and_judge(*served, plugin, when, result);
 }
 
 } // namespace
 
 void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
-  auto wanted = served_plugin(trial, plugin);
-  wanted.drain_ms = kLonelyDrainMs;
-  auto served = Served::start(wanted);
+  auto served = Served::start(served_plugin(trial, plugin));
   if (!served) return result.find(said_by_host(served.error()));
   ProcessState before;
   std::uint32_t done = 0;
@@ -202,8 +197,7 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
         std::string{plugin.rust ? "growth of memory" : "growth"} +
         " was not judged: code that stays in memory would explain it");
   }
-  served->signal(SIGTERM);
-  judge_end(*served, plugin, "after " + std::to_string(done) + " swaps", result);
+  end_and_judge(*served, plugin, "after " + std::to_string(done) + " swaps", result);
   if (!trial.with.empty() && result.verdict != Verdict::Found) {
     result.did += ", and its providers";
     swap_providers(trial, plugin, result);

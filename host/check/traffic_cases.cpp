@@ -5,7 +5,6 @@
 #include <host/check/verdicts.hpp>
 
 #include <algorithm>
-#include <csignal>
 #include <functional>
 #include <random>
 #include <utility>
@@ -95,8 +94,7 @@ void under(
         "memory that stays with connections was not looked for: the server does not tell what it "
         "has allocated; is another malloc() preloaded?");
   }
-  served->signal(SIGTERM);
-  judge_end(*served, plugin, when, result);
+  end_and_judge(*served, plugin, when, result);
 }
 
 std::string nonsense(std::mt19937_64& random) {

@@ -4,6 +4,7 @@
 #include <boost/algorithm/string/replace.hpp>
 
 #include <algorithm>
+#include <csignal>
 #include <filesystem>
 #include <map>
 #include <optional>
@@ -155,6 +156,13 @@ void judge_end(
     result.find(
         when + ", " + failed +
         ": a server then cuts its connections; return SY_OK, and call done() when none is left");
+}
+
+void end_and_judge(
+    Served& served, const Examined& plugin, const std::string& when, CaseResult& result) {
+  served.signal(SIGTERM);
+  judge_end(served, plugin, when, result);
+  judge_drained(served, when, result);
 }
 
 bool judge_drained(const Served& served, const std::string& when, CaseResult& result) {

@@ -23,8 +23,9 @@ namespace switchyard::host {
 /// hang, code that had to stay. `when` is a clause about the plugin: "drained with …".
 void judge_end(Served& served, const Examined& plugin, const std::string& when, CaseResult& result);
 
-/// What a drain without peers may take, on a machine that does other things as well.
-inline constexpr std::uint64_t kLonelyDrainMs = 10'000;
+/// Tells a server that has no peers left to end: judge_end(), and judge_drained().
+void end_and_judge(
+    Served& served, const Examined& plugin, const std::string& when, CaseResult& result);
 
 /// Finds that a drain had to be cut, of a server that has no peers. True when one was.
 bool judge_drained(const Served& served, const std::string& when, CaseResult& result);

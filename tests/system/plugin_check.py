@@ -31,6 +31,7 @@ FAULTS = {
     "leaves_a_timer": ("life", r"^its code had to stay in memory: 1 timer left: stop every timer before stop\(\) returns$"),
     "keeps_ticking": ("life", r"^it left 1 timer running after stop\(\): stop every timer before stop\(\) returns$"),
     "never_drains": ("life", r"it did not drain within 10 s and was cut although no peer was left: .* call done\(\) of drain\(\)"),
+    "miscounts_on_a_byte": ("nonsense", r"^while malformed connections came .*, it did not drain within 10 s and was cut although no peer"),
     "keeps_connections": ("connections", r"^\d+ of 400 connections stayed open 10 s after their peers had gone: close one whose peer"),
     "crashes_on_a_byte": ("nonsense", r"^while malformed connections came \(--seed 1\), the process ended: it was ended by SIGSEGV" + SITE),
     "blocks_in_serve": ("connections", r"^while connections came and went, a loop waited most of the time for a socket, .*: never block"),

@@ -23,6 +23,7 @@ struct sy_instance {
   const sy_loops* loops;
   volatile int ticks; /* that are wanted, which is none once it is destroyed */
   volatile int closed;
+  volatile int miscounted; /* it waits for a connection that has gone */
   const sy_interfaces* interfaces;
   sy_interface* handle;
   const volatile char* table; /* of a provider */
@@ -175,6 +176,8 @@ static void heard(void* context, sy_status status, size_t size) {
   struct guest* const guest = context;
 #if defined(CRASHES_ON_A_BYTE)
   if (size > 0 && memchr(guest->said, 0xff, size) != NULL) raise(SIGSEGV);
+#elif defined(MISCOUNTS_ON_A_BYTE)
+  if (size > 0 && memchr(guest->said, 0xff, size) != NULL) guest->instance->miscounted = 1;
 #elif defined(ASSERTS_WHEN_ASKED)
   assert(size != 4 || memcmp(guest->said, "ask\n", 4) != 0);
 #elif defined(KEEPS_CONNECTIONS)
@@ -227,7 +230,8 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #elif defined(LOGS_WHY_IT_CLOSES)
   instance->host->log(instance->host, SY_LOG_ERROR, (sy_string){"no table", 8});
 #endif
-#if defined(KEEPS_CONNECTIONS) || defined(CRASHES_ON_A_BYTE) || defined(ASSERTS_WHEN_ASKED)
+#if defined(KEEPS_CONNECTIONS) || defined(CRASHES_ON_A_BYTE) || defined(ASSERTS_WHEN_ASKED) ||     \
+    defined(MISCOUNTS_ON_A_BYTE)
   listen_to(guest);
 #else
   (void)listen_to; /* it has nothing to say to anybody */
@@ -253,7 +257,7 @@ drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* contex
 #elif defined(FAILS_TO_DRAIN)
   if (done != NULL || context != NULL) return SY_INTERNAL;
 #else
-  done(context);
+  if (!instance->miscounted) done(context);
 #endif
   return SY_OK;
 }
