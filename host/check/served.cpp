@@ -109,6 +109,7 @@ boost::system::result<Served, std::string> Served::start(const ServedPlugin& wha
   Served served;
   served.directory_ = std::move(pattern);
   served.isolated_ = what.isolation == Isolation::Process;
+  served.with_ = what.with;
 
   json::array with;
   for (const auto& other : what.with)
@@ -136,7 +137,8 @@ Served::Served(Served&& other) noexcept
       process_{std::exchange(other.process_, 0)},
       ended_{std::move(other.ended_)},
       ports_{std::move(other.ports_)},
-      isolated_{other.isolated_} {}
+      isolated_{other.isolated_},
+      with_{std::move(other.with_)} {}
 
 Served::~Served() {
   if (process_ != 0) {
@@ -342,22 +344,35 @@ std::vector<std::string> Served::left_to_process() const {
   return behind(log(), "plugin." + std::string{kUnderTrial} + ": ends with its process: ");
 }
 
+/// Of the OtherPlugin that has `name` in the configuration; empty for any other name.
+std::string Served::other_file(std::string_view name) const {
+  for (std::size_t number = 1; number <= with_.size(); ++number) {
+    if (name == name_of_other(number)) return with_[number - 1].file;
+  }
+  return {};
+}
+
 std::string Served::crash_site() const {
   // The line is that of crash/crash_box.cpp.
   static const std::regex kSite{
       R"(thread=(\S+) (in(?: a call of)?) plugin (\S+) generation \d+ at offset (0x[0-9a-f]+))"};
-  static const std::regex kCall{"last call into a plugin: (.*) of plugin"};
+  static const std::regex kCall{R"(last call into a plugin: (.*) of plugin (\S+))"};
   constexpr std::string_view kMark = "switchyard: crashed ";
   const auto all = log();
   const auto lines = behind(all, kMark);
   if (lines.empty()) return {};
   std::string clause;
   std::smatch said;
-  if (std::regex_search(lines.front(), said, kSite) && said.str(3) == kUnderTrial) {
-    clause = ' ' + said.str(2) + " the plugin at offset " + said.str(4) + " (addr2line -e FILE " +
-             said.str(4) + ") on thread " + said.str(1);
+  if (std::regex_search(lines.front(), said, kSite)) {
+    const auto other = other_file(said.str(3));
+    clause = ' ' + said.str(2) + ' ' + (other.empty() ? "the plugin" : other + " (--with)") +
+             " at offset " + said.str(4) + " (addr2line -e FILE " + said.str(4) + ") on thread " +
+             said.str(1);
   }
-  if (std::regex_search(lines.front(), said, kCall)) clause += ", during " + said.str(1);
+  if (std::regex_search(lines.front(), said, kCall)) {
+    const auto other = other_file(said.str(2));
+    clause += ", during " + said.str(1) + (other.empty() ? "" : " of " + other);
+  }
   if (const auto words = last_printed(std::string_view{all}.substr(0, all.find(kMark)));
       !words.empty())
     clause += ", after it had printed: " + words;

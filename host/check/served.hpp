@@ -135,6 +135,7 @@ private:
   [[nodiscard]] std::string verdict(int wait_status) const;
   [[nodiscard]] std::string wait_until_ready();
   [[nodiscard]] bool ended_within(std::chrono::milliseconds limit) const;
+  [[nodiscard]] std::string other_file(std::string_view name) const;
   int reap();
 
   std::string directory_;
@@ -142,6 +143,7 @@ private:
   FileDescriptor ended_;
   std::vector<std::uint16_t> ports_;
   bool isolated_ = false;
+  std::vector<OtherPlugin> with_;
 };
 
 /// What a process with argv[1] == kServedCommand does; its exit code.

@@ -127,7 +127,8 @@ function(switchyard_faulty manifest)
 endfunction()
 switchyard_faulty(faulty/manifest.json good reuses_memory keeps_a_line logs_its_stop leaves_a_descriptor leaves_a_descriptor_each leaves_memory leaves_memory_each
   leaves_a_thread leaves_a_timer keeps_ticking never_drains fails_to_drain keeps_connections blocks_in_serve crashes_on_a_byte hangs_in_stop nodelete
-  adopts_and_fails misses_its_backend miscounts_on_a_byte exits_in_stop fails_to_stop blocks_in_send imports_alarm)
+  adopts_and_fails misses_its_backend miscounts_on_a_byte traps_in_activate
+  exits_in_stop fails_to_stop blocks_in_send imports_alarm)
 file(READ faulty/manifest.json manifest)
 string(JSON user SET "${manifest}" requires "[{\"interface\": \"switchyard.netrpc.client/1\"}]")
 file(CONFIGURE OUTPUT ${faulty}/user.json CONTENT "${user}" @ONLY)

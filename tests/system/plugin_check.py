@@ -150,6 +150,12 @@ class BadPlugins(unittest.TestCase):
         self.assertEqual(list(found), ["swaps"])
         self.assertRegex(found["swaps"][0], r"^after a swap of its providers .* crashed")
 
+    def test_a_crash_of_another_plugin_names_that(self):
+        other = FAULTY / "faulty_traps_in_activate.so"
+        (finding,) = findings(check(server.PLUGINS / "echo.so", "--quick", "--with", other)[1])["life"]
+        self.assertIn(f"SIGILL in {other} (--with) at offset 0x", finding)
+        self.assertIn(f"during activate() of {other}", finding)
+
     def test_one_that_falls_silent_with_another_provider(self):
         found = findings(check(FAULTY / "faulty_knows_one_provider.so", "--quick", "--with", server.PLUGINS / "netrpc.so")[1])
         self.assertEqual(list(found), ["swaps"])

@@ -157,6 +157,8 @@ static sy_status activate(sy_instance* instance, sy_error* error) {
           instance->host, "switchyard.netrpc.client/1", &instance->handle, error) != SY_OK)
     return SY_INTERNAL;
   instance->table = table_now(instance);
+#elif defined(TRAPS_IN_ACTIVATE)
+  __builtin_trap();
 #elif defined(KEEPS_A_LINE)
   on_first_loop(instance, open_line);
 #endif
