@@ -80,10 +80,9 @@ public:
         config_{std::make_shared<const Config>(request_.config)},
         loop_service_{make_loop_service(config_->host.loops)},
         services_{
-            {[this](std::string_view, sy_log_level level, std::string_view line) {
-               write_log(level, line);
-             },
-             [this](sy_log_level level) { return level >= request_.log_level; }},
+            {.write = writer(true),
+             .enabled = [this](sy_log_level level) { return level >= request_.log_level; },
+             .write_own = writer(false)},
             config_->limits.control_timeout / 2,
             request_.plugin.trial ? &server_names_ : nullptr},
         instance_services_{
@@ -142,12 +141,17 @@ private:
     }
   }
 
+  decltype(PluginLog::write) writer(bool of_host) {
+    return [this, of_host](std::string_view, sy_log_level level, std::string_view line) {
+      write_log({level, std::string{line}, of_host});
+    };
+  }
+
   /// On any thread, none of which waits for the host: what that does not take in time is counted.
-  void write_log(sy_log_level level, std::string_view line) {
-    LogLine said{level, std::string{line}};
+  void write_log(LogLine said) {
     if (control_.send(said) == Channel::Sent::Whole) return;
     const std::lock_guard lock{log_mutex_};
-    if (level == SY_LOG_ERROR && errors_kept_.size() < kErrorsKeptMax) {
+    if (said.level == SY_LOG_ERROR && errors_kept_.size() < kErrorsKeptMax) {
       errors_kept_.push_back(std::move(said));
     } else {
       ++lost_lines_;
@@ -158,7 +162,8 @@ private:
     std::unique_lock lock{log_mutex_};
     auto lines = std::exchange(errors_kept_, {});
     if (const auto lost = std::exchange(lost_lines_, 0); lost != 0)
-      lines.push_back({SY_LOG_WARN, "lines of its log were lost count=" + std::to_string(lost)});
+      lines.push_back(
+          {SY_LOG_WARN, "lines of its log were lost count=" + std::to_string(lost), true});
     lock.unlock();
     for (const auto& line : lines)
       tell(line);
@@ -207,10 +212,9 @@ private:
     auto contexts = TlsContexts::load(tls, {});
     if (!contexts) {
       const auto* const until = trial ? "in its rehearsal" : "until it is swapped";
-      write_log(
-          trial ? SY_LOG_INFO : SY_LOG_ERROR,
-          std::string{"has no certificates to dial with "} + until + " why=\"" + contexts.error() +
-              '"');
+      const auto line = std::string{"has no certificates to dial with "} + until + " why=\"" +
+                        contexts.error() + '"';
+      write_log({trial ? SY_LOG_INFO : SY_LOG_ERROR, line, true});
       contexts = TlsContexts::load(nullptr, {});
     }
     for (const auto& loop : loops_) {
@@ -277,8 +281,8 @@ private:
   }
 
   void warn(const std::string& clause) {
-    write_log(
-        SY_LOG_WARN, "generation " + std::to_string(request_.plugin.generation) + ' ' + clause);
+    const auto generation = std::to_string(request_.plugin.generation);
+    tell(LogLine{SY_LOG_WARN, "generation " + generation + ' ' + clause, true});
   }
 
   sy_status stop(sy_error& error) {
@@ -306,7 +310,7 @@ private:
       return SY_OK;
     });
     const auto left = instance_services_.leftovers(Clock::now() + kLeftoversLimit);
-    if (!left.empty()) write_log(SY_LOG_WARN, "ends with its process: " + left);
+    if (!left.empty()) tell(LogLine{SY_LOG_WARN, "ends with its process: " + left, true});
     return destroyed;
   }
 

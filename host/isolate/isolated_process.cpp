@@ -153,7 +153,7 @@ std::optional<Answer> IsolatedProcess::hear() {
     if (received.heard == Channel::Heard::End) closed_ = true;
     if (received.heard != Channel::Heard::Whole) return std::nullopt;
     if (const auto* line = std::get_if<LogLine>(&received.message)) {
-      events_.line(line->level, line->text);
+      events_.line(*line);
     } else if (const auto* counted = std::get_if<Counted>(&received.message)) {
       events_.counted(*counted);
     } else if (std::holds_alternative<Drained>(received.message)) {
@@ -182,7 +182,7 @@ void IsolatedProcess::read_output() {
     for (const char c : std::string_view{buffer.data(), static_cast<std::size_t>(got)}) {
       if (c != '\n' && output_line_.size() < kOutputLineMax) output_line_ += c;
       if (c != '\n') continue;
-      events_.line(SY_LOG_WARN, output_line_);
+      events_.line({SY_LOG_WARN, output_line_});
       output_line_.clear();
     }
   }
@@ -191,7 +191,7 @@ void IsolatedProcess::read_output() {
 /// Also a line that it has not ended.
 void IsolatedProcess::read_last_output() {
   read_output();
-  if (!output_line_.empty()) events_.line(SY_LOG_WARN, std::exchange(output_line_, {}));
+  if (!output_line_.empty()) events_.line({SY_LOG_WARN, std::exchange(output_line_, {})});
 }
 
 /// Or is about to.

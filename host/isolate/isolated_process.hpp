@@ -18,7 +18,7 @@ namespace switchyard::host {
 
 /// What a process tells while nobody waits. Called from inside the functions of IsolatedProcess.
 struct IsolatedEvents {
-  std::function<void(sy_log_level level, const std::string& line)> line;
+  std::function<void(const LogLine& line)> line;
   std::function<void(const Counted& counted)> counted;
   std::function<void()> drained;
   std::function<void(const Answer& answer)> health; ///< to ask_for_health()

@@ -121,7 +121,7 @@ auto fields(Of<Answer> auto& answer) {
 }
 
 auto fields(Of<LogLine> auto& line) {
-  return std::tie(line.level, line.text);
+  return std::tie(line.level, line.text, line.of_host);
 }
 
 auto fields(Of<Passed> auto& passed) {

@@ -53,6 +53,7 @@ struct Answer {
 struct LogLine {
   sy_log_level level = SY_LOG_INFO;
   std::string text;
+  bool of_host = false; ///< about the plugin, not by it: no flood of the plugin's is to hide it
 
   friend bool operator==(const LogLine&, const LogLine&) = default;
 };

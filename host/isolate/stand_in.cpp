@@ -40,7 +40,7 @@ public:
         plugin_{std::move(plugin)},
         process_{
             around.program,
-            {[this](sy_log_level level, const std::string& line) { pass_on(level, line); },
+            {[this](const LogLine& line) { pass_on(line); },
              [this](const Counted& counted) { shown_.follow(*services_, counted); },
              [this] { plugin_drained(); },
              [this](const Answer& answer) { note_health(answer); }}},
@@ -116,7 +116,7 @@ private:
   void stop(Clock::time_point until);
   std::string bury(std::string why = {});
   void log(sy_log_level level, const std::string& line) const;
-  void pass_on(sy_log_level level, const std::string& line) const;
+  void pass_on(const LogLine& line) const;
 
   void on_each_lane(void (*task)(Lane&)) {
     for (std::size_t at = 0; at < lanes_.size(); ++at)
@@ -554,11 +554,13 @@ void StandIn::log(sy_log_level level, const std::string& line) const {
   if (log.enabled(level)) log.write(services_->plugin, level, clean(line).substr(0, kLogLineMax));
 }
 
-/// What the process says is the plugin's, but the line of the crash box: it may follow a backtrace.
-void StandIn::pass_on(sy_log_level level, const std::string& line) const {
-  if (line.starts_with("switchyard: crashed ")) return log(level, line);
+/// What the process prints is the plugin's, but the line of the crash box: it may follow a
+/// backtrace.
+void StandIn::pass_on(const LogLine& line) const {
+  if (line.of_host || line.text.starts_with("switchyard: crashed "))
+    return log(line.level, line.text);
   const auto& host = services_->host;
-  host.log(&host, level, {line.data(), line.size()});
+  host.log(&host, line.level, {line.text.data(), line.text.size()});
 }
 
 } // namespace

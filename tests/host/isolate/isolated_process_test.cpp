@@ -15,7 +15,7 @@ namespace {
 /// channel and before it looks at the process: what a process prints is read between the two.
 boost::system::result<Answer, std::string> stop_one_that_says(const std::string& last_words) {
   pid_t id = 0;
-  const auto let_it_end = [&id](sy_log_level, const std::string&) {
+  const auto let_it_end = [&id](const LogLine&) {
     siginfo_t seen{};
     ASSERT_EQ(::waitid(P_PID, static_cast<id_t>(id), &seen, WSTOPPED), 0);
     ASSERT_EQ(::kill(id, SIGCONT), 0);

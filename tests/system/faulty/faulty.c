@@ -279,6 +279,9 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
 #elif defined(FAILS_TO_STOP)
   strcpy(error->text, "the table is busy");
   if (instance != NULL) return error->code = SY_INTERNAL;
+#elif defined(KEEPS_TICKING) /* and has more to say than the log takes */
+  for (char phrase = '0'; phrase <= 'z'; ++phrase)
+    instance->host->log(instance->host, SY_LOG_WARN, (sy_string){&phrase, 1});
 #elif defined(LOGS_ITS_STOP) /* no fault */
   instance->host->log(instance->host, SY_LOG_INFO, (sy_string){"stop(): begun", 13});
 #elif defined(EXITS_IN_STOP)
