@@ -26,7 +26,7 @@ public:
   GrpcCall(const GrpcCall&) = delete;
   GrpcCall& operator=(const GrpcCall&) = delete;
 
-  /// What a Cancel names.
+  /// What a Cancel names. Its `user` is this wrapper's: find state of your own by the pointer.
   [[nodiscard]] sy_grpc_call* get() const noexcept { return call_; }
 
   [[nodiscard]] sy_grpc_call_info describe() const noexcept {
@@ -257,7 +257,7 @@ class GrpcAnswer {
 public:
   explicit GrpcAnswer(sy_grpc_call* call) noexcept : call_{call} {}
 
-  /// Which call it is: what a Cancel names.
+  /// Which call it is: what a Cancel names. Its `user` is the wrapper's, as with GrpcCall.
   [[nodiscard]] sy_grpc_call* get() const noexcept { return call_.get(); }
 
   void reply(const Reply& message, const GrpcMetadata& trailers = {}) && {

@@ -336,7 +336,8 @@ public:
         [](sy_grpc_stream* stream) { return stream->api->finish_sending(stream); }));
   }
 
-  /// co_await: the server's next message.
+  /// co_await: the server's next message. A receive that waits at the end fails as Closed, one that
+  /// is begun after it as Cancelled: only the status of the call tells whether all have come.
   template <GrpcMessage Message>
   [[nodiscard]] auto receive() const {
     const auto start = [state = state_](sy_grpc_received received, void* context) {
