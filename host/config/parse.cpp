@@ -338,7 +338,6 @@ void read_swap(Section section, SwapConfig& swap) {
 
 ListenerConfig read_listener(Section section, bool verify_incoming) {
   ListenerConfig listener;
-  listener.verify_incoming = verify_incoming;
   listener.place = section.place();
   section.require("name", "what the log and status call this listener");
   section.require("address", "for example \"127.0.0.1:8300\"");
@@ -355,6 +354,7 @@ ListenerConfig read_listener(Section section, bool verify_incoming) {
   }
   section.read("insecure", listener.insecure);
   section.read("tls", listener.tls);
+  listener.verify_incoming = listener.tls && verify_incoming;
   section.read("verify_incoming", listener.verify_incoming);
   if (section.has("verify_incoming") && !listener.tls) {
     section.report("verify_incoming", "is of a listener with tls = true; elsewhere [tls] says it");

@@ -253,6 +253,12 @@ class Reload(unittest.TestCase):
             server.file.write_text(server.file.read_text().replace("[[listener]]\n", "[[listener]]\nverify_incoming = true\n"))
             self.assertIn("keeps the connections that are open", command("reload", "--socket", server.socket))
 
+    def test_says_so_of_a_listener_that_was_in_clear(self):
+        listener = {"name": "rpc", "address": "127.0.0.1:0", "protocol": "netrpc.single"}
+        with Server(tls=self.tls | {"verify_incoming": True}, listeners=[listener]) as server:
+            server.file.write_text(server.file.read_text().replace("[[listener]]\n", "[[listener]]\ntls = true\n"))
+            self.assertIn("keeps the connections that are open", command("reload", "--socket", server.socket))
+
     def test_refuses_a_revocation_list_that_nobody_would_obey(self):
         pathlib.Path(self.tls["ca"]).write_text(authority.certificate.read_text() + authority.revocation_list())
         self.assertIn("holds a revocation list", command("reload", "--socket", self.server.socket, expected=1))

@@ -148,6 +148,7 @@ alpn = "x/ant"
   EXPECT_EQ(config->listeners[1].protocol, "grpc.external");
   EXPECT_TRUE(config->listeners[1].insecure);
   EXPECT_FALSE(config->listeners[1].tls);
+  EXPECT_FALSE(config->listeners[1].verify_incoming) << "nobody is asked in clear text";
   EXPECT_TRUE(config->listeners[2].tls);
   EXPECT_TRUE(config->listeners[2].verify_incoming) << "as [tls] says";
   EXPECT_TRUE(config->listeners[3].tls);
