@@ -61,6 +61,11 @@ std::uint32_t connection_cap(const Config& config) {
                   : std::min<std::uint64_t>(wanted, allowed));
 }
 
+std::string fewer_than_wanted(const char* key, std::uint32_t has, std::uint32_t wanted) {
+  return std::string{key} + " is " + std::to_string(has) + " and not " + std::to_string(wanted) +
+         ": more descriptors are not allowed (LimitNOFILE, ulimit -n)";
+}
+
 std::vector<std::string> alpn_of(const RouteTable& routes) {
   std::vector<std::string> names;
   for (const auto& route : routes.all()) {
@@ -147,12 +152,7 @@ Server::~Server() {
 
 std::vector<std::string> Server::start() {
   const auto warn_if_fewer = [&](const char* key, std::uint32_t has, std::uint32_t wanted) {
-    if (has >= wanted) return;
-    log_.component("listen")->warn(
-        "{} is {} and not {}: more descriptors are not allowed (LimitNOFILE, ulimit -n)",
-        key,
-        has,
-        wanted);
+    if (has < wanted) log_.component("listen")->warn("{}", fewer_than_wanted(key, has, wanted));
   };
   warn_if_fewer("limits.connections", connection_cap(config_), config_.limits.connections);
   warn_if_fewer("host.loops", loop_service_.count, loops_wanted(config_));
@@ -235,6 +235,9 @@ std::vector<std::string> Server::judge(
   auto problems = Listening::judge(next, in_use_.listening, inherited_);
   for (auto& problem : inherited_.without_listener(next)) // the next start would refuse it
     problems.push_back(std::move(problem));
+  const auto wanted = next.limits.connections;
+  if (const auto cap = connection_cap(next); cap < wanted && wanted != config_.limits.connections)
+    warnings.push_back(fewer_than_wanted("limits.connections", cap, wanted));
   const auto made = with_tls({}, next, routes, server_names_);
   if (!made) {
     problems.push_back(made.error());

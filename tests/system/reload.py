@@ -176,6 +176,12 @@ class Follows(Reload):
         self.assertEqual(self.plugins(server)["netrpc"]["version"], "0.1.0", "the file of which is gone")
         self.pings(server.address)
 
+    def test_more_connections_than_descriptors_are_warned_of(self):
+        server = self.enterContext(Server(descriptors=(1024, 1024), limits={"connections": 500}))
+        server.file.write_text(configuration(server.file.parent, limits={"connections": 5000}))
+        self.assertRegex(command("reload", "--socket", server.socket), r"limits.connections is \d+ and not 5000: more descriptors")
+        self.assertNotIn("descriptors", command("reload", "--socket", server.socket))
+
     def test_a_plugin_that_does_not_serve_is_named(self):
         server = self.start(host={"on_plugin_failure": "continue"}, plugins={"netrpc": {"library": directory / "later.so"}})
         install(version("netrpc"), "later.so")
