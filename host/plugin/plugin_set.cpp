@@ -388,8 +388,9 @@ OrRefusal<PluginSet::Succession> PluginSet::fits(const Config& next) const {
   for (const auto& problem : routing.problems) {
     const auto& listener =
         *std::ranges::find(next.listeners, problem.listener, &ListenerConfig::name);
-    const auto before = std::ranges::find(s.config.listeners, listener.name, &ListenerConfig::name);
-    if (before == s.config.listeners.end() || before->protocol != listener.protocol ||
+    const auto before =
+        std::ranges::find(s.config.listeners, listener.protocol, &ListenerConfig::protocol);
+    if (before == s.config.listeners.end() ||
         s.dispatch->routes.by_protocol(listener.protocol) != nullptr)
       return problem.refusal;
   }

@@ -187,6 +187,13 @@ class Follows(Reload):
         install(version("netrpc"), "later.so")
         self.assertIn('"switchyard plugin swap netrpc" tries it again', command("reload", "--socket", server.socket))
 
+    def test_its_listener_may_be_renamed(self):
+        listener = {"name": "rpc", "address": "127.0.0.1:0", "protocol": "netrpc.single"}
+        server = self.start(host={"on_plugin_failure": "continue"}, listeners=[listener], plugins={"netrpc": {"library": directory / "never.so"}})
+        self.write(server, listeners=[listener | {"name": "renamed"}])
+        self.reload(server)
+        self.assertEqual([each["name"] for each in server.status()["listeners"]], ["renamed"])
+
     def test_a_file_that_cannot_be_loaded_keeps_nothing_else_back(self):
         """As after the upgrade of a package to another ABI: certificates are renewed all the same."""
         install(version("netrpc"), "installed.so")
