@@ -146,6 +146,14 @@ class Templates(unittest.TestCase):
     def test_rust(self):
         self.through_its_life("rust")
 
+    def test_the_sdk_is_found_through_a_link_as_lib_is_one_into_usr(self):
+        folder = self.begun("c")
+        root = folder / "root"
+        root.mkdir()
+        (root / "lib").symlink_to(prefix / "lib")
+        run(folder, "cmake", "-S", ".", "-B", "build", f"-DCMAKE_PREFIX_PATH={root}")
+        self.assertIn(f"switchyard_DIR:PATH={root}/lib/", (folder / "build/CMakeCache.txt").read_text())
+
     def rust_that_greets_after(self, statements):
         folder = self.begun("rust")
         source, answer = folder / "src/greeting.rs", '[b"hello, ", line]'
