@@ -36,8 +36,11 @@ function(switchyard_add_plugin name)
   target_link_options(${name} PRIVATE
     -Wl,--version-script=${_SWITCHYARD_VERSION_SCRIPT} -Wl,--no-undefined-version
     -Wl,-z,relro,-z,now -Wl,--build-id)
-  # What a sanitizer needs is in the executable.
-  if(NOT "${CMAKE_C_FLAGS} ${CMAKE_CXX_FLAGS}" MATCHES "-fsanitize=")
+  # What a sanitizer needs is in the executable. One that only the target gets, later, is not seen here.
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  get_directory_property(options COMPILE_OPTIONS)
+  set(flags "${CMAKE_C_FLAGS} ${CMAKE_CXX_FLAGS} ${CMAKE_C_FLAGS_${type}} ${CMAKE_CXX_FLAGS_${type}} ${options}")
+  if(NOT flags MATCHES "-fsanitize=")
     target_link_options(${name} PRIVATE -Wl,-z,defs)
   endif()
 

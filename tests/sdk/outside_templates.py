@@ -154,6 +154,11 @@ class Templates(unittest.TestCase):
         run(folder, "cmake", "-S", ".", "-B", "build", f"-DCMAKE_PREFIX_PATH={root}")
         self.assertIn(f"switchyard_DIR:PATH={root}/lib/", (folder / "build/CMakeCache.txt").read_text())
 
+    def test_clang_links_it_with_the_sanitizer_of_a_build_type(self):
+        folder = self.begun("c")
+        run(folder, "cmake", "-S", ".", "-B", "build", "-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-fsanitize=address")
+        run(folder, "cmake", "--build", "build")
+
     def rust_that_greets_after(self, statements):
         folder = self.begun("rust")
         source, answer = folder / "src/greeting.rs", '[b"hello, ", line]'
