@@ -9,7 +9,13 @@ cmake_policy(PUSH)
 cmake_policy(VERSION 3.25)
 
 if(CMAKE_SCRIPT_MODE_FILE)
-  # As the build runs it: -D set=FILE -D header=FILE -D symbol=NAME -P this file
+  # As the build runs it: -D set=FILE -D header=FILE -D symbol=NAME -D imports=FILE -P this file
+  # protoc escapes no space in a path; those behind "target:" and at the start of a line part two.
+  file(READ ${imports} rule)
+  string(REPLACE " " "\\ " rule "${rule}")
+  string(REGEX REPLACE "([:\n])\\\\ " "\\1 " rule "${rule}")
+  file(WRITE ${imports} "${rule}")
+
   file(READ ${set} bytes HEX)
   string(REGEX REPLACE "([0-9a-f][0-9a-f])" "0x\\1," bytes "${bytes}")
   string(REPEAT "0x..," 16 line)
@@ -53,7 +59,7 @@ function(switchyard_descriptor_set target proto)
     COMMAND ${SWITCHYARD_PROTOC} ${imports} --include_imports --descriptor_set_out=${made}/${name}.pb
       --dependency_out=${made}/${name}.d ${proto}
     COMMAND ${CMAKE_COMMAND} -D set=${made}/${name}.pb -D header=${made}/${name}.descriptors.h -D symbol=${symbol}
-      -P ${_SWITCHYARD_DESCRIPTOR_SET}
+      -D imports=${made}/${name}.d -P ${_SWITCHYARD_DESCRIPTOR_SET}
     DEPENDS ${proto} ${_SWITCHYARD_DESCRIPTOR_SET}
     DEPFILE ${made}/${name}.d
     COMMENT "Embedding the descriptors of ${name}.proto"

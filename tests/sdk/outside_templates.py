@@ -159,6 +159,19 @@ class Templates(unittest.TestCase):
         run(folder, "cmake", "-S", ".", "-B", "build", "-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-fsanitize=address")
         run(folder, "cmake", "--build", "build")
 
+    def test_descriptors_follow_an_import_under_a_path_with_a_space(self):
+        folder = self.begun("c")
+        folder = folder.rename(folder.with_name("my plugins"))
+        (folder / "service.proto").write_text('syntax = "proto3"; import "first.proto";')
+        (folder / "first.proto").write_text('syntax = "proto3";')
+        with (folder / "CMakeLists.txt").open("a") as lists:
+            lists.write("switchyard_descriptor_set(hello service.proto)\n")
+        run(folder, "cmake", "-S", ".", "-B", "build")
+        run(folder, "cmake", "--build", "build")
+        (folder / "first.proto").write_text('syntax = "proto3"; message Later {}')
+        run(folder, "cmake", "--build", "build")
+        self.assertIn(b"Later", (folder / "build/hello_descriptors/service.pb").read_bytes())
+
     def rust_that_greets_after(self, statements):
         folder = self.begun("rust")
         source, answer = folder / "src/greeting.rs", '[b"hello, ", line]'
