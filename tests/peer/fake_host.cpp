@@ -140,6 +140,14 @@ void FakeHost::on_loop(std::uint32_t loop, const std::function<void()>& work) {
   done.get_future().wait();
 }
 
+// Twice: the first may run in a round of the loop that had looked at its sockets before.
+void FakeHost::settle() {
+  for (std::uint32_t loop = 0; loop < loops_.size(); ++loop) {
+    on_loop(loop, [] {});
+    on_loop(loop, [] {});
+  }
+}
+
 sy_connection* FakeHost::connect(int socket, bool tls) {
   return &FakeLoop::current()->connect(socket, tls);
 }

@@ -38,6 +38,10 @@ public:
   /// Runs `work` on a loop and waits for its end.
   void on_loop(std::uint32_t loop, const std::function<void()>& work);
 
+  /// Returns when every loop has seen what was sent before, and what was posted before has
+  /// returned.
+  void settle();
+
   /// On that loop: makes a connection of a socket, as the host does of an accepted one. `tls` only
   /// makes detach() refuse.
   sy_connection* connect(int socket, bool tls = false);

@@ -61,8 +61,7 @@ TEST(CppPlugin, ServesDrainsAndLeaves) {
   drained.get_future().wait();
   EXPECT_THAT(host.closed(2), Each(SY_CLOSE_FINISHED));
   EXPECT_EQ(plugin->stop(instance, &error), SY_OK);
-  for (std::uint32_t loop = 0; loop < 2; ++loop)
-    host.on_loop(loop, [] {}); // nothing of the plugin is on its stack any more
+  host.settle(); // nothing of the plugin is on its stack any more
   plugin->destroy(instance);
   EXPECT_TRUE(plugin.unload());
 }

@@ -42,11 +42,6 @@ protected:
     EXPECT_EQ(host.timers, 0);
   }
 
-  /// The loop has done what the bytes and the clock so far make it do.
-  void settle() {
-    host.on_loop(0, [] {});
-  }
-
   void wait_for_end() { done.get_future().wait(); }
 
   FakeHost host;
@@ -78,13 +73,13 @@ TEST_F(PumpTest, PassesAHalfCloseOnAndGoesOn) {
   wire.send("question");
   wire.finish();
   EXPECT_EQ(library.receive_all(), "question");
-  settle();
+  host.settle();
   host.advance(9 * kSecond);
   library.send("first");
   EXPECT_EQ(wire.receive(5), "first");
-  settle();
+  host.settle();
   host.advance(9 * kSecond); // 18 s since the half-close, 9 s since the last byte
-  settle();
+  host.settle();
   library.send("last");
   library.finish();
   EXPECT_EQ(wire.receive_all(), "last");
@@ -95,7 +90,7 @@ TEST_F(PumpTest, PassesAHalfCloseOnAndGoesOn) {
 TEST_F(PumpTest, EndsAHalfClosedConnectionInWhichNothingMoves) {
   wire.finish();
   EXPECT_EQ(library.receive_all(), "");
-  settle();
+  host.settle();
   host.advance(10 * kSecond);
   EXPECT_EQ(wire.receive_all(), "");
   wait_for_end();
@@ -129,10 +124,10 @@ TEST_F(PumpTest, WaitsAsLongAsWhoHasLeftSays) {
   EXPECT_EQ(library.receive_all(), ""); // from here on it would wait for 10 s
   library.send(std::string(100'000, 'a'));
   EXPECT_EQ(wire.receive(1), "a");
-  settle();
+  host.settle();
   host.on_loop(0, [&] { sy_pump_leave(pump, SY_CLOSE_FINISHED, kSecond); });
   host.advance(kSecond);
-  settle();
+  host.settle();
   host.advance(kSecond);
   wait_for_end();
 }
@@ -141,7 +136,7 @@ TEST_F(PumpTest, WaitsForGoodWhenItIsToldSo) {
   host.advance(kSecond);
   host.on_loop(0, [&] { sy_pump_leave(pump, SY_CLOSE_FINISHED, UINT64_MAX); });
   host.advance(kSecond);
-  settle();
+  host.settle();
   library.send("late");
   library.finish();
   EXPECT_EQ(wire.receive_all(), "late");

@@ -68,7 +68,7 @@ TEST_F(GrpcConnections, EndsAFlood) {
   EXPECT_NE(goaway.text, "");
   EXPECT_EQ(client.next(), std::nullopt);
   client.socket().close();
-  settle();
+  host.settle();
   advance(2 * kSecond); // nothing more is read of it
   EXPECT_EQ(reason(), SY_CLOSE_LIMIT);
   EXPECT_EQ(host.metric("floods_total"), 1);
@@ -106,7 +106,7 @@ TEST_F(GrpcConnections, HoldsBackWhatAnotherClientDoesNotTake) {
   Operation sending;
   ASSERT_EQ(call->api->send(call, bytes(message), &Operation::sent, &sending), SY_OK);
   while (host.timers == 0)
-    settle();
+    host.settle();
 
   // Others on the same loops do not notice.
   for (int i = 0; i < 2; ++i) {
@@ -131,12 +131,12 @@ TEST_F(GrpcConnections, LetsAServiceLeaveWhoseAnswersAClientDoesNotTake) {
   finish(service.take().call, SY_GRPC_OK, std::string(4U << 20, 'x'));
   EXPECT_TRUE(slow.find(FrameType::Data));
   while (host.timers == 0) // for the write that its socket does not take
-    settle();
+    host.settle();
   EXPECT_TRUE(Client{open()}.call("/switchyard.status.v1.Status/Ping", "").status.ok());
   for (int looks = 0; looks < 4; ++looks)
     services().registrar.end_soon(instance, journal.find("test.Service"), 1);
   while (host.metric("calls") != 0)
-    settle();
+    host.settle();
 }
 
 TEST_F(GrpcConnections, PassesOnWhateverTheSplit) {
@@ -149,7 +149,7 @@ TEST_F(GrpcConnections, PassesOnWhateverTheSplit) {
   }
   for (const char byte : bytes) {
     socket.send({&byte, 1});
-    settle();
+    host.settle();
   }
   // SETTINGS, the acknowledgement of ours, perhaps windows; then of the ping.
   std::string answered;

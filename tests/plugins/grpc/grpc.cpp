@@ -19,7 +19,7 @@ void Grpc::bring_up(std::string_view config) {
 void Grpc::bring_down() {
   if (instance == nullptr) return;
   EXPECT_EQ(plugin->stop(instance, &error), SY_OK) << error.text;
-  settle(); // what was posted has returned
+  host.settle(); // what was posted has returned
   EXPECT_EQ(host.connections, 0);
   EXPECT_EQ(host.timers, 0);
   EXPECT_EQ(host.posts, 0);
@@ -46,15 +46,9 @@ std::string Grpc::offer(std::string_view name, const sy_grpc_service& entry, sy_
   return why;
 }
 
-// The first may run in a round of the loop that had looked at its sockets before.
-void Grpc::settle() {
-  for (const std::uint32_t loop : {0u, 0u, 1u, 1u})
-    host.on_loop(loop, [] {});
-}
-
 void Grpc::advance(std::uint64_t nanoseconds) {
   host.advance(nanoseconds);
-  settle();
+  host.settle();
 }
 
 std::future<void> Grpc::drain() {

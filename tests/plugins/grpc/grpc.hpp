@@ -46,9 +46,6 @@ protected:
   std::string
   offer(std::string_view name, const sy_grpc_service& entry, sy_status expected = SY_OK);
 
-  /// Returns when the plugin has seen everything that was sent before.
-  void settle();
-
   /// Turns the clock and lets what is due happen.
   void advance(std::uint64_t nanoseconds);
 

@@ -130,7 +130,7 @@ TEST_F(GrpcLifecycle, EndsClientsThatDoNotLeave) {
   Http2Peer client{open()};
   auto drained = drain();
   ASSERT_TRUE(client.find(FrameType::GoAway));
-  settle();
+  host.settle();
   advance(6 * kSecond);
   const auto last = client.find(FrameType::GoAway);
   ASSERT_TRUE(last);
@@ -145,7 +145,7 @@ TEST_F(GrpcLifecycle, AnswersAClientThatReadsItsGoAwayLate) {
   Http2Peer client{open()};
   auto drained = drain();
   ASSERT_TRUE(client.find(FrameType::GoAway));
-  settle();
+  host.settle();
   advance(5 * kSecond);
   client.call(1, kUnary);
   finish(service.take().call, SY_GRPC_OK);
@@ -167,11 +167,11 @@ TEST_F(GrpcLifecycle, WaitsForAClientThatMayStillBeReadingItsAnswer) {
   service.ended(1); // ThreadSanitizer may take longer over gRPC's last write than stop() waits
   auto drained = drain();
   ASSERT_TRUE(client.find(FrameType::GoAway));
-  settle();
+  host.settle();
   advance(6 * kSecond);
   ASSERT_TRUE(client.find(FrameType::GoAway));
   EXPECT_EQ(client.next(), std::nullopt);
-  settle();
+  host.settle();
   advance(13 * kSecond);
   EXPECT_EQ(host.metric("connections"), 1);
   advance(2 * kSecond);
@@ -186,7 +186,7 @@ TEST_F(GrpcLifecycle, AnswersWhatIsInProgressAndWhatWasOnItsWay) {
   ASSERT_TRUE(client.find(FrameType::GoAway));
   client.call(3, kUnary); // sent before the client had read that
   auto* const second = service.take().call;
-  settle();
+  host.settle();
   advance(2 * kSecond);
   EXPECT_EQ(service.told(), 0u);
   finish(first, SY_GRPC_OK);
@@ -217,13 +217,13 @@ TEST_F(GrpcLifecycle, AsksStreamsToEndAndUnaryCallsLater) {
   finish(streaming, SY_GRPC_UNAVAILABLE, "moving");
   EXPECT_EQ(read(*stream), std::nullopt);
   EXPECT_EQ(stream->Finish().error_message(), "moving");
-  settle();
+  host.settle();
   EXPECT_EQ(service.told(), 1u);
   advance(15 * kSecond);
   EXPECT_THAT(service.cancelled(2), testing::ElementsAre(streaming, unary));
   finish(unary, SY_GRPC_OK, "present");
   EXPECT_EQ(outcome.get().message, "present");
-  settle();
+  host.settle();
   advance(6 * kSecond); // the library's channel over one descriptor stays
   drained.wait();
 }

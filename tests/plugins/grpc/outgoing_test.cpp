@@ -284,7 +284,7 @@ TEST_F(Outgoing, FailsWithTheDialAndDialsAgainLater) {
   EXPECT_THAT(ended.status.message, HasSubstr("10.0.0.1:8300: "));
   Answer second;
   ASSERT_EQ(ask(second), SY_OK);
-  settle();
+  host.settle();
   EXPECT_EQ(dial.waiting(), 0u); // not for another second or so
   advance(kSecond * 3 / 4);
   EXPECT_EQ(dial.waiting(), 0u);
@@ -357,7 +357,7 @@ TEST_F(Outgoing, WaitsBeforeItDialsAServerAgainThatOnlyGoesAway) {
   EXPECT_EQ(first.wait().status.code, SY_GRPC_UNAVAILABLE);
   Answer second;
   ASSERT_EQ(ask(second), SY_OK);
-  settle();
+  host.settle();
   EXPECT_EQ(dial.waiting(), 0u);
   table->close(instance, channel);
   EXPECT_EQ(second.wait().status.code, SY_GRPC_CANCELLED);
@@ -371,7 +371,7 @@ TEST_F(Outgoing, ClosesAConnectionThatIsNotUsed) {
   server.begin_answer(1);
   server.end_answer(1, "5");
   EXPECT_EQ(first.wait().status.code, SY_GRPC_NOT_FOUND);
-  settle();
+  host.settle();
   advance(120 * kSecond);
   while (server.next()) {
   }
@@ -537,7 +537,7 @@ TEST_F(Outgoing, DrainsWhenTheLastCallHasEnded) {
   dial.connected(dial.take(), ours.release());
   EXPECT_EQ(theirs.receive(24).size(), 24u);
   const auto drained = drain();
-  settle();
+  host.settle();
   EXPECT_EQ(drained.wait_for(std::chrono::seconds{0}), std::future_status::timeout);
   Answer late;
   EXPECT_EQ(ask(late), SY_REVOKED);
@@ -556,7 +556,7 @@ TEST_F(Outgoing, CancelsAStreamWithoutADeadlineHalfwayThroughADrain) {
   dial.connected(dial.take(), ours.release());
   EXPECT_EQ(theirs.receive(24).size(), 24u);
   const auto drained = drain();
-  settle();
+  host.settle();
   advance(15 * kSecond);
   EXPECT_EQ(endless.wait().status.code, SY_GRPC_CANCELLED);
   theirs.close();

@@ -94,7 +94,7 @@ TEST_F(NetrpcClient, CallsAndUsesItsStreamAgain) {
     call(asked);
     if (i == 0) reach_ourselves();
     EXPECT_EQ(asked.outcome(), (Outcome{SY_OK, "", "\x80"}));
-    settle();
+    host.settle();
     EXPECT_EQ(host.metric("client_sessions"), 1);
     EXPECT_EQ(host.metric("client_calls_total"), i + 1);
     EXPECT_EQ(host.metric("streams"), 1);
@@ -169,7 +169,7 @@ TEST_F(NetrpcClient, KeepsServersApart) {
   reach_ourselves();
   EXPECT_EQ(first.outcome().status, SY_OK);
   EXPECT_EQ(second.outcome().status, SY_OK);
-  settle();
+  host.settle();
   EXPECT_EQ(host.metric("client_sessions"), 2);
 }
 
@@ -214,7 +214,7 @@ TEST_F(NetrpcClient, TellsEveryCallerThatADialFailedAndDialsAgain) {
   call(asked[0]);
   const auto dial = dials.take();
   call(asked[1]);
-  settle();
+  host.settle();
   dials.failed(dial, SY_TIMED_OUT);
   EXPECT_EQ(asked[0].outcome().status, SY_REFUSED) << "it was not sent";
   EXPECT_EQ(asked[1].outcome().status, SY_REFUSED);
@@ -259,7 +259,7 @@ TEST_F(NetrpcClient, GivesUpASessionOnWhichNothingFollowsACall) {
   Asked asked;
   call(asked, patient);
   auto server = reach_test();
-  settle();
+  host.settle();
   advance(2 * kSecond);
   advance(9 * kSecond);
   EXPECT_EQ(host.connections, 1);
@@ -274,18 +274,18 @@ TEST_F(NetrpcClient, ResetsASilentSessionWithItsLastCall) {
   call(asked[0]);
   auto server = reach_test();
   call(asked[1]);
-  settle();
+  host.settle();
   advance(2 * kSecond);
   client().cancel(instance, asked[0].invocation);
   EXPECT_EQ(asked[0].outcome().status, SY_CANCELLED);
-  settle();
+  host.settle();
   EXPECT_EQ(host.connections, 1) << "the other may still be answered";
   Asked later;
   call(later);
-  settle();
+  host.settle();
   client().cancel(instance, asked[1].invocation);
   EXPECT_EQ(asked[1].outcome().status, SY_CANCELLED);
-  settle();
+  host.settle();
   ASSERT_EQ(host.connections, 0);
   EXPECT_EQ(host.closed(1).at(0), SY_CLOSE_TIMED_OUT);
   reach_ourselves();
@@ -298,7 +298,7 @@ TEST_F(NetrpcClient, AsksWhetherAServerIsThereWhenACallIsGivenUp) {
   auto server = reach_test();
   server.receive(1, request(1, "Status.Ping").size());
   call(asked[1]);
-  settle();
+  host.settle();
   server.send(1, response(1, "Status.Ping")); // the last that comes
   asked[0].outcome();
   advance(2 * kSecond);
@@ -319,7 +319,7 @@ TEST_F(NetrpcClient, WaitsOnlyASecondForAServerThatDoesNotClose) {
   asked.outcome();
   auto drained = drain();
   server.read_to_end();
-  settle();
+  host.settle();
   advance(kSecond);
   ASSERT_EQ(host.connections, 0);
   drained.wait();
@@ -351,7 +351,7 @@ TEST_F(NetrpcClient, LeavesASessionThatGoesAway) {
   auto server = reach_test();
   server.receive(1, request(1, "Status.Ping").size());
   server.go_away();
-  settle();
+  host.settle();
   Asked fresh;
   call(fresh);
   reach_ourselves();
@@ -430,7 +430,7 @@ TEST_F(NetrpcClient, TakesAnAnswerInAnyPieces) {
     auto server = reach_test();
     server.receive(1, request(1, "Status.Ping").size());
     server.send(1, answer.substr(0, cut));
-    settle();
+    host.settle();
     server.send(1, answer.substr(cut));
     EXPECT_EQ(asked.outcome(), (Outcome{SY_OK, "", "\x81\xa3key\x93\x01\x02\x03"}));
   }
@@ -463,14 +463,14 @@ TEST_F(NetrpcClientOfSmallBodies, AsksNoMoreInOneSessionThanAServerHolds) {
   Asked asked[10];
   for (auto& each : asked)
     call(each, large);
-  for (settle(); dials.waiting() != 0; settle())
+  for (host.settle(); dials.waiting() != 0; host.settle())
     reach_ourselves();
   for (auto& each : asked)
     EXPECT_EQ(each.outcome().status, SY_OK);
 
   Asked later;
   call(later, large);
-  settle();
+  host.settle();
   ASSERT_EQ(dials.waiting(), 0U) << "what has been answered counts no more";
   EXPECT_EQ(later.outcome().status, SY_OK);
 }
@@ -482,7 +482,7 @@ TEST_F(NetrpcClient, QueuesCallsForWhichThereIsNoStream) {
     call(each);
   auto [ours, theirs] = peer::socket_pair();
   dials.connected(dials.take(), theirs.release());
-  settle();
+  host.settle();
   YamuxPeer server{std::move(ours), yamux::Role::Server};
   const auto size = request(1, "Status.Ping").size();
   server.receive(511, size);
@@ -497,7 +497,7 @@ TEST_F(NetrpcClient, SaysOfACallThatNeverHadAStreamThatItWasNotSent) {
   for (auto& each : asked)
     call(each);
   auto server = reach_test();
-  settle();
+  host.settle();
   server.socket().close();
   for (auto& each : asked)
     EXPECT_EQ(each.outcome().status, &each == &asked.back() ? SY_REFUSED : SY_CLOSED);
@@ -510,11 +510,11 @@ TEST_F(NetrpcClient, ClosesASessionThatIsNotUsed) {
   server.receive(1, request(1, "Status.Ping").size());
   server.send(1, response(1, "Status.Ping"));
   asked.outcome();
-  settle();
+  host.settle();
   advance(30 * kSecond);
   advance(30 * kSecond);
   EXPECT_TRUE(server.read()) << "a ping, which is answered";
-  settle();
+  host.settle();
   advance(30 * kSecond);
   advance(29 * kSecond);
   EXPECT_EQ(host.connections, 1);
@@ -555,7 +555,7 @@ TEST_F(NetrpcClient, FinishesItsCallsBeforeItIsDrained) {
   auto server = reach_test();
   server.receive(1, request(1, "Status.Ping").size());
   auto drained = drain();
-  settle();
+  host.settle();
   Asked late;
   call(late);
   EXPECT_EQ(late.outcome().status, SY_REFUSED) << "it was not sent";
@@ -591,9 +591,9 @@ TEST_F(NetrpcClient, IsDrainedWhenACallThatNeverHadAStreamHasEnded) {
   for (auto& each : asked)
     call(each);
   auto server = reach_test();
-  settle();
+  host.settle();
   auto drained = drain();
-  settle();
+  host.settle();
   advance(10 * kSecond);
   for (auto& each : asked)
     EXPECT_EQ(each.outcome().status, SY_TIMED_OUT);
@@ -620,7 +620,7 @@ TEST_F(NetrpcClient, CancelsACallOfAnotherGeneration) {
   EXPECT_EQ(plugin->stop(next, &error), SY_OK) << error.text;
   next_host.on_loop(0, [] {}); // what was posted has returned
   plugin->destroy(next);
-  settle(); // the answer is taken: `slow` is told of nothing any more
+  host.settle(); // the answer is taken: `slow` is told of nothing any more
 }
 
 TEST_F(NetrpcClient, SaysOfACallWhoseDialWasCancelledThatItWasNotSent) {

@@ -48,7 +48,7 @@ TEST_F(NetrpcEndpoints, AreServedFromRegistrationToRemoval) {
   reply(held, "\xc3");
   const auto answer = response(1, "KVS.Get", "\xc3");
   EXPECT_EQ(client.receive(answer.size()), answer);
-  settle();
+  host.settle();
   EXPECT_EQ(journal.held(), 0);
 }
 
@@ -169,7 +169,7 @@ TEST_F(NetrpcEndpoints, AreToldOfADrainInProcessToo) {
   auto drained = drain();
   EXPECT_EQ(slow.cancelled(1).at(0), held.call);
   EXPECT_EQ(invoke("Slow.Get", "\x80", done), SY_CANCELLED);
-  settle();
+  host.settle();
   EXPECT_EQ(drained.wait_for(std::chrono::seconds{0}), std::future_status::timeout);
   reply(held, "\xc3");
   EXPECT_EQ(done.times, 1);

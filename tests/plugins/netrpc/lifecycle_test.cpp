@@ -20,12 +20,12 @@ protected:
   /// Has `client` hear of the drain, and the plugin know that it has.
   void hear_of_it(YamuxPeer& client) {
     client.read_until([&] { return client.told_to_go(); });
-    settle();
+    host.settle();
   }
 
   /// What a client keeps ends when what it may have sent before is here.
   void end_kept_streams() {
-    settle();
+    host.settle();
     advance(kSecond);
   }
 };
@@ -166,7 +166,7 @@ TEST_F(NetrpcLifecycle, ServesAStreamThatMeetsItsGoAway) {
   const auto kept = multi.open(request(1, "Status.Ping"));
   EXPECT_EQ(multi.receive(kept, response(1, "Status.Ping").size()), response(1, "Status.Ping"));
   auto drained = drain();
-  settle();
+  host.settle();
   const auto late = multi.open(request(2, "Status.Ping"));
   multi.send(kept, request(3, "Status.Ping"));
   const auto size = response(2, "Status.Ping").size();
@@ -197,7 +197,7 @@ TEST_F(NetrpcLifecycle, ServesWhatComesBehindTheAnswerToItsFarewell) {
     raw += multi.socket().receive(1);
   single.send(request(4, "Status.Ping"));
   EXPECT_EQ(single.receive_all(), response(4, "Status.Ping"));
-  settle();
+  host.settle();
   advance(kSecond);
   EXPECT_EQ(multi.receive_all(unused), "");
   EXPECT_TRUE(multi.was_finished(unused));
@@ -212,7 +212,7 @@ TEST_F(NetrpcLifecycle, EndsAStreamWhosePeerDoesNotAnswerItsFarewell) {
   const auto kept = multi.open(request(1, "Status.Ping"));
   multi.receive(kept, response(1, "Status.Ping").size());
   auto drained = drain();
-  settle();
+  host.settle();
   advance(2 * kSecond);
   EXPECT_EQ(multi.receive_all(kept), "");
   EXPECT_TRUE(multi.was_finished(kept));
@@ -227,12 +227,12 @@ TEST_F(NetrpcLifecycle, EndsASilentStreamThatIsOpenedAfterItsFarewell) {
   const auto working = multi.open(request(1, "KVS.Get"));
   const auto held = endpoint.take();
   auto drained = drain();
-  settle();
+  host.settle();
   advance(2 * kSecond);
   const auto silent = multi.open(); // it has not read of the end
-  settle();
+  host.settle();
   reply(held, "\x80");
-  settle();
+  host.settle();
   advance(kSecond);
   EXPECT_EQ(multi.receive_all(working), response(1, "KVS.Get"));
   EXPECT_EQ(multi.receive_all(silent), "");
@@ -244,10 +244,10 @@ TEST_F(NetrpcLifecycle, EndsASilentStreamThatIsOpenedAfterItsFarewell) {
 TEST_F(NetrpcLifecycle, WaitsForAPeersGoodbyeForAWhile) {
   const auto client = open(kSingle);
   auto drained = drain();
-  settle();
+  host.settle();
   advance(kSecond);
   EXPECT_EQ(client.receive_all(), "");
-  settle();
+  host.settle();
   advance(10 * kSecond);
   drained.wait();
 }
@@ -256,12 +256,12 @@ TEST_F(NetrpcLifecycle, WaitsForAPeersGoodbyeForAWhile) {
 TEST_F(NetrpcLifecycle, WaitsOnForAPeerThatMayStillBeReading) {
   const auto client = open(kSingle);
   auto drained = drain();
-  settle();
+  host.settle();
   advance(kSecond);
   EXPECT_EQ(client.receive_all(), "");
   for (int times = 0; times < 2; ++times) {
     client.send("more");
-    settle();
+    host.settle();
     advance(9 * kSecond);
     ASSERT_EQ(host.connections, 1);
   }
@@ -272,7 +272,7 @@ TEST_F(NetrpcLifecycle, WaitsOnForAPeerThatMayStillBeReading) {
 TEST_F(NetrpcLifecycle, TakesNoConnectionWhileItDrains) {
   const auto client = open(kSingle);
   auto drained = drain();
-  settle();
+  host.settle();
   auto [ours, theirs] = peer::socket_pair();
   host.on_loop(0, [&, descriptor = theirs.release()] {
     auto* connection = host.connect(descriptor);
@@ -326,7 +326,7 @@ TEST_F(NetrpcLifecycle, EndsNothingButItselfWhenItIsGivenUp) {
   host.stopped = true;
   reply(held, "\xc3");
   other.send(request(2, "Status.Ping").substr(0, 10));
-  settle();
+  host.settle();
   other.send(request(2, "Status.Ping").substr(10));
   EXPECT_EQ(other.receive(response(2, "Status.Ping").size()), response(2, "Status.Ping"));
   EXPECT_EQ(journal.held(), 0) << "the endpoint that has answered can leave";

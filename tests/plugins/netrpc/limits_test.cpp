@@ -36,7 +36,7 @@ protected:
           ::send(socket.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
       if (sent < 0) {
         ++refused;
-        settle();
+        host.settle();
         continue;
       }
       EXPECT_EQ(static_cast<std::size_t>(sent), bytes.size());
@@ -53,7 +53,7 @@ protected:
     const auto stream = client.open(request(1, "KVS.List"));
     reply(endpoint.take(), std::string{"\xdb\x00\x10\x00\x00", 5} + std::string(0x100000, 'x'));
     EXPECT_EQ(client.receive(stream, yamux::kWindow).size(), yamux::kWindow);
-    settle();
+    host.settle();
     return stream;
   }
 };
@@ -70,7 +70,7 @@ TEST_F(NetrpcLimits, EndsAConnectionThatDoesNotFinishItsRequest) {
     SCOPED_TRACE(size);
     const auto client = open(kSingle);
     client.send(whole.substr(0, size));
-    settle();
+    host.settle();
     advance(9 * kSecond);
     EXPECT_EQ(host.connections, 1);
     advance(kSecond);
@@ -98,7 +98,7 @@ TEST_F(NetrpcLimits, CountsNoTimeWhileAnEndpointIsAtWork) {
   reply(held, "\xc3");
   const auto answer = response(1, "Slow.Get", "\xc3");
   EXPECT_EQ(client.receive(answer.size()), answer);
-  settle();
+  host.settle();
   advance(10 * kSecond);
   EXPECT_THAT(host.closed(1), Each(SY_CLOSE_TIMED_OUT));
 }
@@ -113,10 +113,10 @@ TEST_F(NetrpcConfigured, CountsNoTimeInWhichItHasHeldTheConnectionBack) {
   static_cast<void>(client.open(request(2, "Slow.Get", filler(2000))));
   const auto held = slow.take();
   client.send(late, ping.substr(10, 10));
-  settle();
+  host.settle();
   advance(9 * kSecond);
   reply(held, "\xc3");
-  settle();
+  host.settle();
   advance(9 * kSecond);
   client.send(late, ping.substr(20));
   EXPECT_EQ(client.receive(late, 40), response(1, "Status.Ping"));
@@ -147,7 +147,7 @@ TEST_F(NetrpcConfigured, BeginsRequestsThatWereHeldBackInTheirOrder) {
     body.back() = name;
     client.send(streams[name], request(1, "Slow.Get", body));
   }
-  settle();
+  host.settle();
   std::string begun;
   while (begun.size() < asked.size()) {
     const auto held = slow.take();
@@ -155,7 +155,7 @@ TEST_F(NetrpcConfigured, BeginsRequestsThatWereHeldBackInTheirOrder) {
     reply(held, "\xc3");
   }
   EXPECT_EQ(begun, asked);
-  settle();
+  host.settle();
 }
 
 TEST_F(NetrpcLimits, ResetsOnlyTheStreamThatDoesNotFinishItsRequest) {
@@ -286,7 +286,7 @@ TEST_F(NetrpcLimits, GivesAbandonedAnswersUpBeforeTheyHoldOthersBack) {
     reply(endpoint.take(), filler(size));
     EXPECT_EQ(client.receive(stream, yamux::kWindow).size(), yamux::kWindow);
     if (closed) client.finish(stream);
-    settle();
+    host.settle();
     return stream;
   };
   const auto ping = [&] {
@@ -316,7 +316,7 @@ TEST_F(NetrpcLimits, ResetsNoStreamWhoseWindowMayLieUnread) {
   const std::string ping{"\x00\x02\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01", 12};
   EXPECT_LT(stuff(client.socket(), ping), 2u << 20);
   advance(10 * kSecond);
-  settle();
+  host.settle();
   EXPECT_EQ(host.metric("streams"), 1);
   advance(20 * kSecond);
   EXPECT_THAT(host.closed(1), Each(SY_CLOSE_TIMED_OUT));
@@ -333,7 +333,7 @@ TEST_F(NetrpcLimits, KeepsNoRequestThatIsServedForAByteBehindIt) {
     client.send(stream, asked.substr(100));
     EXPECT_EQ(client.receive(stream, 40), response(1, "Status.Ping"));
   }
-  settle();
+  host.settle();
   EXPECT_LT(allocated() - before, 20 * kSize);
 }
 
@@ -350,7 +350,7 @@ TEST_F(NetrpcLimits, KeepsNoAnswerThatIsTakenForItsLastBytes) {
     EXPECT_EQ(client.receive(stream, yamux::kWindow).size(), yamux::kWindow);
     client.forget(stream);
   }
-  settle();
+  host.settle();
   EXPECT_LT(allocated() - before, 20 * yamux::kWindow);
 }
 
@@ -365,11 +365,11 @@ TEST_F(NetrpcLimits, KeepsNoBufferForAConnectionThatHasItsAnswer) {
     const auto& client = clients.emplace_back(open(kSingle));
     client.send(request(1, "KVS.List"));
     reply(endpoint.take(), answer);
-    settle();
+    host.settle();
     const auto expected = response(1, "KVS.List", answer);
     EXPECT_TRUE(client.receive(expected.size()) == expected);
   }
-  settle();
+  host.settle();
   EXPECT_LT(allocated() - before, 5 * kSize);
 }
 
@@ -379,7 +379,7 @@ TEST_F(NetrpcLimits, OutlivesTenThousandStreamsOpenedAndReset) {
     client.reset(client.open());
   const auto stream = client.open(request(1, "Status.Ping"));
   EXPECT_EQ(client.receive(stream, 40), response(1, "Status.Ping"));
-  settle();
+  host.settle();
   EXPECT_EQ(host.metric("streams"), 1);
 }
 
@@ -393,7 +393,7 @@ TEST_F(NetrpcConfigured, EndsAClientThatResetsWhatItHasAskedFor) {
   for (int i = 0; i < kResets; ++i)
     client.reset(client.open(request(1, "Slow.Get")));
   EXPECT_THAT(host.closed(1), Each(SY_CLOSE_LIMIT));
-  settle();
+  host.settle();
   while (slow.waiting() > 0)
     reply(slow.take(), "\xc3");
 }

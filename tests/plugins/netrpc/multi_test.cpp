@@ -58,7 +58,7 @@ TEST_F(NetrpcMulti, LetsRequestsGatherWhileManyStreamsAreBusy) {
   client.send(1, request(2, "Status.Ping"));
   EXPECT_EQ(client.receive(1, 40), response(2, "Status.Ping"));
   client.send(1, request(3, "Slow.Get"));
-  settle();
+  host.settle();
   EXPECT_EQ(slow.waiting(), 0U);
   advance(kMillisecond);
   reply(slow.take(), "\x80");
@@ -154,7 +154,7 @@ TEST_F(NetrpcMulti, SendsAndTakesMoreThanAWindow) {
   const auto stream = client.open();
   for (std::size_t at = 0; at < sent.size(); at += yamux::kWindow / 2) {
     client.send(stream, sent.substr(at, yamux::kWindow / 2));
-    settle();
+    host.settle();
     client.send(client.open(), request(2, "Status.Ping")); // and its answer brings the grant
     client.receive(stream + 2 + 2 * static_cast<std::uint32_t>(at / (yamux::kWindow / 2)), 40);
   }
@@ -186,11 +186,11 @@ TEST_F(NetrpcMulti, EndsWithItsPeer) {
 
 TEST_F(NetrpcMulti, PingsASilentPeerAndEndsWithoutAnAnswer) {
   const auto client = open(kMulti);
-  settle();
+  host.settle();
   advance(30 * kSecond);
   EXPECT_EQ(client.receive(12), as_text(yamux::test::ping(flags({Flag::Syn}), 0)));
   client.send(as_text(yamux::test::ping(flags({Flag::Ack}), 0)));
-  settle();
+  host.settle();
   advance(10 * kSecond);
   advance(30 * kSecond);
   EXPECT_EQ(client.receive(12), as_text(yamux::test::ping(flags({Flag::Syn}), 1)));
@@ -204,7 +204,7 @@ TEST_F(NetrpcMulti, CountsWhatItServes) {
   client.receive(first, 40);
   const auto second = client.open(request(2, "Status.Nope"));
   client.receive_all(second);
-  settle();
+  host.settle();
   EXPECT_EQ(host.metric("sessions"), 1);
   EXPECT_EQ(host.metric("streams"), 1);
   EXPECT_EQ(host.metric("requests_total"), 2);

@@ -97,7 +97,7 @@ void Netrpc::bring_up(std::string_view config) {
 void Netrpc::bring_down() {
   if (instance == nullptr) return;
   EXPECT_EQ(plugin->stop(instance, &error), SY_OK) << error.text;
-  settle(); // what was posted has returned
+  host.settle(); // what was posted has returned
   EXPECT_EQ(host.connections, 0);
   EXPECT_EQ(host.timers, 0);
   EXPECT_EQ(host.posts, 0);
@@ -124,15 +124,9 @@ void Netrpc::offer(std::string_view method, Endpoint& endpoint, std::uint32_t fl
       << why;
 }
 
-// The first may run in a round of the loop that had looked at its sockets before.
-void Netrpc::settle() {
-  for (const std::uint32_t loop : {0u, 0u, 1u, 1u})
-    host.on_loop(loop, [] {});
-}
-
 void Netrpc::advance(std::uint64_t nanoseconds) {
   host.advance(nanoseconds);
-  settle();
+  host.settle();
 }
 
 std::future<void> Netrpc::drain() {

@@ -36,7 +36,7 @@ TEST_F(NetrpcSingle, TakesARequestInAnyPieces) {
   const auto answer = response(7, "Status.Ping");
   for (std::size_t cut = 1; cut < wire.size(); ++cut) {
     client.send(wire.substr(0, cut));
-    settle();
+    host.settle();
     client.send(wire.substr(cut));
     ASSERT_EQ(client.receive(answer.size()), answer) << "cut at " << cut;
   }
@@ -108,7 +108,7 @@ TEST_F(NetrpcSingle, EndsAfterAnswersThatLeaveTheTwoSidesApart) {
     client.close();
     EXPECT_EQ(host.closed(++count).back(), SY_CLOSE_FINISHED);
   }
-  settle();
+  host.settle();
   EXPECT_EQ(host.metric("requests_total"), answered);
   EXPECT_EQ(host.metric("errors_total"), answered);
 }
