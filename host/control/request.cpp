@@ -5,6 +5,10 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <algorithm>
+#include <map>
+#include <vector>
+
 namespace switchyard::host {
 
 namespace json = boost::json;
@@ -15,6 +19,38 @@ bool is_utf8(const json::array& values) {
   boost::system::error_code invalid;
   static_cast<void>(json::parse(json::serialize(values), invalid));
   return !invalid;
+}
+
+/// The keys that `command` takes if it changes something; null for a question, and for what is
+/// unknown or a plugin's.
+const std::vector<std::string_view>* keys_of_change(std::string_view command) {
+  static const std::map<std::string_view, std::vector<std::string_view>> kChanges{
+      {"reload", {"dry_run", "keep", "discard", "or_later"}},
+      {"plugin.swap", {"dry_run", "name", "library"}},
+      {"plugin.canary", {"dry_run", "name", "library", "share", "time_ms"}},
+      {"plugin.rollback", {"name"}},
+      {"plugin.call_off", {"name"}},
+      {"cluster.add", {"id", "address", "voter"}},
+      {"cluster.remove", {"id"}},
+      {"cluster.transfer", {"id"}},
+      {"cluster.snapshot", {}},
+      {"cluster.bootstrap", {"servers"}},
+      {"cluster.recover", {}}};
+  const auto found = kChanges.find(command);
+  return found == kChanges.end() ? nullptr : &found->second;
+}
+
+/// The first key of a change that would have no effect.
+std::optional<std::string> stray_key(const json::object& request) {
+  const auto* keys = keys_of_change(text(request, "command"));
+  if (keys == nullptr) return std::nullopt;
+  for (const auto& member : request) {
+    const std::string_view key = member.key();
+    if (key == "command" || key == key_of_config(request)) continue;
+    if (key == "dry_run" && member.value() == false) continue; // which is what happens
+    if (std::ranges::find(*keys, key) == keys->end()) return std::string{key};
+  }
+  return std::nullopt;
 }
 
 } // namespace
@@ -48,8 +84,7 @@ std::optional<std::string> mistake_in(const json::object& request) {
     if (!value->is_string() || value->get_string().find('\0') != json::string::npos)
       return '"' + key + "\" takes a string without NUL";
   }
-  const bool plans = command == "reload" || command == "plugin.swap" || command == "plugin.canary";
-  if (flag(request, "dry_run") && !plans) return command + R"( takes no "dry_run")";
+  if (const auto key = stray_key(request)) return command + " takes no \"" + *key + '"';
   if (flag(request, "keep") && flag(request, "discard")) return R"("keep" excludes "discard")";
   return std::nullopt;
 }

@@ -16,7 +16,7 @@ namespace switchyard::host {
 [[nodiscard]] std::string_view key_of_config(const boost::json::object& request);
 
 /// The sentence that refuses `request` for its form (README.md): whoever has meant
-/// `"dry_run": "true"` is not to get what happens without it. Pure.
+/// `"dry_run": "true"` or `"dryrun": true` is not to get what happens without it. Pure.
 [[nodiscard]] std::optional<std::string> mistake_in(const boost::json::object& request);
 
 } // namespace switchyard::host

@@ -634,10 +634,10 @@ class ControlSocket(unittest.TestCase):
 
     def test_does_nothing_for_a_request_of_other_types(self):
         with Server() as server:
-            for mistake in ({"dry_run": "true"}, {"library": ["netrpc.so"]}, {"library": "netrpc.so\0.new"}):
+            for mistake in ({"dry_run": "true"}, {"dryrun": True}, {"library": ["netrpc.so"]}, {"library": "netrpc.so\0.new"}):
                 self.assertIn("takes", server.ask("plugin.swap", name="netrpc", **mistake)["error"])
             for without_plan in "plugin.rollback", "cluster.recover":
-                self.assertIn('takes no "dry_run"', server.ask(without_plan, name="netrpc", dry_run=True)["error"])
+                self.assertIn('takes no "dry_run"', server.ask(without_plan, dry_run=True)["error"])
             self.assertIn("is empty", command("plugin", "swap", "netrpc", "", "--socket", server.socket, expected=2))
             self.assertEqual(server.status()["plugins"][0]["generation"], 1)
 
