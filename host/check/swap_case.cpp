@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <initializer_list>
+#include <optional>
 #include <poll.h>
 
 namespace switchyard::host {
@@ -37,22 +38,24 @@ generations_in(const boost::json::object& plugin, std::initializer_list<std::str
   return static_cast<std::size_t>(count);
 }
 
-/// Waits until no swap is under way and the old generation has left; false when it has not within
-/// the limit.
-bool left(const Served& served, std::string_view name = kUnderTrial) {
+/// Waits until no swap is under way and the old generation has left. The plugin as it is then;
+/// nothing when that is not so within the limit.
+std::optional<boost::json::object> left(const Served& served, std::string_view name = kUnderTrial) {
   const auto deadline = Clock::now() + kLeaveLimit;
   for (;;) {
-    const auto plugin = served.plugin(name);
+    auto plugin = served.plugin(name);
     const auto going = generations_in(plugin, {"draining", "warm", "stopped"});
     const auto* last = plugin.if_contains("last_swap");
-    if (going == 0 && (last == nullptr || last->at("result") != "under way")) return true;
-    if (Clock::now() > deadline) return false;
+    if (going == 0 && (last == nullptr || last->at("result") != "under way")) return plugin;
+    if (Clock::now() > deadline) return std::nullopt;
     static_cast<void>(::poll(nullptr, 0, 2));
   }
 }
 
-/// One swap, with a connection of each protocol open across the flip. False: enough is known.
-bool swap_once(Served& served, const Examined& plugin, std::uint32_t number, CaseResult& result) {
+/// One swap, with a connection of each protocol open across the flip. How many generations are
+/// retained after it; nothing when enough is known.
+std::optional<std::size_t>
+swap_once(Served& served, const Examined& plugin, std::uint32_t number, CaseResult& result) {
   const auto when = "in swap " + std::to_string(number);
   std::vector<Peer> across;
   for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
@@ -62,20 +65,21 @@ bool swap_once(Served& served, const Examined& plugin, std::uint32_t number, Cas
     across.push_back(*std::move(peer));
   }
   const auto swapped = served.swap();
-  if (judge_alive(served, when, result)) return false;
+  if (judge_alive(served, when, result)) return std::nullopt;
   if (!swapped) {
     result.find(with_errors(
         served, when + ", the new generation was refused: " + said_by_host(swapped.error())));
-    return false;
+    return std::nullopt;
   }
   across.clear(); // their peers go, and the old generation with them
-  const auto has_left = left(served);
-  if (judge_drained(served, when, result)) return false;
-  if (!has_left) {
+  const auto after = left(served);
+  if (judge_drained(served, when, result)) return std::nullopt;
+  if (!after) {
     result.find(when + ", the old generation had not left after 40 s: see \"Leaving\" in ABI.md");
-    return false;
+    return std::nullopt;
   }
-  return !judge_alive(served, when, result);
+  if (judge_alive(served, when, result)) return std::nullopt;
+  return generations_in(*after, {"retained"});
 }
 
 void judge_swaps(
@@ -177,11 +181,10 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   ProcessState before;
   std::uint32_t done = 0;
   while (done < trial.swaps) {
-    if (!swap_once(*served, plugin, done + 1, result)) break;
+    const auto retained = swap_once(*served, plugin, done + 1, result);
+    if (!retained) break;
     if (++done == kWarm) before = served->state();
-    if (generations_in(served->plugin(), {"retained"}) >=
-        (plugin.rust ? kRetainedInRust : kRetainedTold))
-      break;
+    if (*retained >= (plugin.rust ? kRetainedInRust : kRetainedTold)) break;
   }
   result.did = std::to_string(done) + " swaps";
   if (result.verdict == Verdict::Found) return;
