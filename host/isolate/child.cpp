@@ -80,9 +80,9 @@ public:
         config_{std::make_shared<const Config>(request_.config)},
         loop_service_{make_loop_service(config_->host.loops)},
         services_{
-            {.write = writer(true),
+            {.write = writer(Author::Host),
              .enabled = [this](sy_log_level level) { return level >= request_.log_level; },
-             .write_own = writer(false)},
+             .write_own = writer(Author::Plugin)},
             config_->limits.control_timeout / 2,
             request_.plugin.trial ? &server_names_ : nullptr},
         instance_services_{
@@ -141,9 +141,9 @@ private:
     }
   }
 
-  decltype(PluginLog::write) writer(bool of_host) {
-    return [this, of_host](std::string_view, sy_log_level level, std::string_view line) {
-      write_log({level, std::string{line}, of_host});
+  decltype(PluginLog::write) writer(Author author) {
+    return [this, author](std::string_view, sy_log_level level, std::string_view line) {
+      write_log({level, std::string{line}, author});
     };
   }
 
@@ -163,7 +163,7 @@ private:
     auto lines = std::exchange(errors_kept_, {});
     if (const auto lost = std::exchange(lost_lines_, 0); lost != 0)
       lines.push_back(
-          {SY_LOG_WARN, "lines of its log were lost count=" + std::to_string(lost), true});
+          {SY_LOG_WARN, "lines of its log were lost count=" + std::to_string(lost), Author::Host});
     lock.unlock();
     for (const auto& line : lines)
       tell(line);
@@ -214,7 +214,7 @@ private:
       const auto* const until = trial ? "in its rehearsal" : "until it is swapped";
       const auto line = std::string{"has no certificates to dial with "} + until + " why=\"" +
                         contexts.error() + '"';
-      write_log({trial ? SY_LOG_INFO : SY_LOG_ERROR, line, true});
+      write_log({trial ? SY_LOG_INFO : SY_LOG_ERROR, line, Author::Host});
       contexts = TlsContexts::load(nullptr, {});
     }
     for (const auto& loop : loops_) {
@@ -282,7 +282,7 @@ private:
 
   void warn(const std::string& clause) {
     const auto generation = std::to_string(request_.plugin.generation);
-    tell(LogLine{SY_LOG_WARN, "generation " + generation + ' ' + clause, true});
+    tell(LogLine{SY_LOG_WARN, "generation " + generation + ' ' + clause, Author::Host});
   }
 
   sy_status stop(sy_error& error) {
@@ -310,7 +310,7 @@ private:
       return SY_OK;
     });
     const auto left = instance_services_.leftovers(Clock::now() + kLeftoversLimit);
-    if (!left.empty()) tell(LogLine{SY_LOG_WARN, "ends with its process: " + left, true});
+    if (!left.empty()) tell(LogLine{SY_LOG_WARN, "ends with its process: " + left, Author::Host});
     return destroyed;
   }
 

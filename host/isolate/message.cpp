@@ -121,7 +121,7 @@ auto fields(Of<Answer> auto& answer) {
 }
 
 auto fields(Of<LogLine> auto& line) {
-  return std::tie(line.level, line.text, line.of_host);
+  return std::tie(line.level, line.text, line.author);
 }
 
 auto fields(Of<Passed> auto& passed) {
@@ -156,7 +156,7 @@ bool sensible(const Call& call) {
 }
 
 bool sensible(const LogLine& line) {
-  return line.level <= SY_LOG_ERROR;
+  return line.level <= SY_LOG_ERROR && line.author <= Author::Host;
 }
 
 bool sensible(const Passed& passed) {

@@ -4,6 +4,7 @@
 #include <switchyard/status.h>
 
 #include <host/connection/close_reason.hpp>
+#include <host/services/plugin_log.hpp>
 
 #include <cstddef>
 #include <cstdint>
@@ -53,7 +54,7 @@ struct Answer {
 struct LogLine {
   sy_log_level level = SY_LOG_INFO;
   std::string text;
-  bool of_host = false; ///< about the plugin, not by it: no flood of the plugin's is to hide it
+  Author author = Author::Plugin;
 
   friend bool operator==(const LogLine&, const LogLine&) = default;
 };

@@ -41,8 +41,6 @@ std::string_view phrase_of(std::string_view line) {
   return line.substr(0, kPhraseSizeMax);
 }
 
-enum class Author : std::uint8_t { Host, Plugin };
-
 /// What all plugins write through.
 class Sampled {
 public:
