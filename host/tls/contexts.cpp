@@ -49,6 +49,8 @@ ssl_ctx_st* new_context(const SSL_METHOD* method) {
   // Peers are shown what the file has, as by Go. Otherwise every handshake verifies the own
   // certificate to find its authority, and has the peer decode that too.
   SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+  // Whatever is trusted is a trust anchor, as for Go, also if it has not signed itself.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_mode(
       context,
       SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |

@@ -32,6 +32,7 @@ OwnChain::OwnChain(SSL_CTX* context, std::time_t now, int purpose)
   if (check == nullptr ||
       X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context), own, intermediates) != 1)
     throw std::bad_alloc{};
+  X509_STORE_CTX_set_flags(check, X509_VERIFY_PARAM_get_flags(SSL_CTX_get0_param(context)));
   X509_STORE_CTX_set_purpose(check, purpose);
   X509_STORE_CTX_set_time(check, 0, now);
   X509_STORE_CTX_set_verify_cb(check, &whatever_the_time);

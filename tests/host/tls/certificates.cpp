@@ -31,7 +31,11 @@ void extend(X509* certificate, X509* issuer, int nid, const std::string& value) 
   X509_EXTENSION_free(extension);
 }
 
-Certificate make(EVP_PKEY* key, const std::string& name, X509* issuer, EVP_PKEY* issuer_key) {
+enum class Kind { Authority, Leaf };
+
+/// Without `issuer` it signs itself.
+Certificate
+make(Kind kind, EVP_PKEY* key, const std::string& name, X509* issuer, EVP_PKEY* issuer_key) {
   static long serial = 1;
   Certificate certificate{X509_new(), &X509_free};
   X509_set_version(certificate.get(), X509_VERSION_3);
@@ -49,7 +53,7 @@ Certificate make(EVP_PKEY* key, const std::string& name, X509* issuer, EVP_PKEY*
       0);
   X509* signer = issuer != nullptr ? issuer : certificate.get();
   X509_set_issuer_name(certificate.get(), X509_get_subject_name(signer));
-  if (issuer == nullptr) {
+  if (kind == Kind::Authority) {
     extend(certificate.get(), signer, NID_basic_constraints, "critical,CA:TRUE");
   } else {
     extend(certificate.get(), signer, NID_subject_alt_name, "DNS:" + name);
@@ -61,11 +65,19 @@ Certificate make(EVP_PKEY* key, const std::string& name, X509* issuer, EVP_PKEY*
 } // namespace
 
 struct TestCertificates::Authority {
+  Authority() : certificate{make(Kind::Authority, key.get(), "test CA", nullptr, key.get())} {}
+
+  explicit Authority(const Authority* above)
+      : certificate{make(
+            Kind::Authority, key.get(), "issuing CA", above->certificate.get(), above->key.get())} {
+  }
+
   Key key{EVP_EC_gen("P-256"), &EVP_PKEY_free};
-  Certificate certificate{make(key.get(), "test CA", nullptr, key.get())};
+  Certificate certificate;
 };
 
-TestCertificates::TestCertificates() : authority_{new Authority} {
+TestCertificates::TestCertificates(const TestCertificates* above)
+    : authority_{above == nullptr ? new Authority : new Authority{above->authority_}} {
   std::string pattern = (std::filesystem::temp_directory_path() / "switchyard-tls-XXXXXX").string();
   if (::mkdtemp(pattern.data()) == nullptr) throw std::runtime_error{pattern};
   directory_ = pattern;
@@ -81,7 +93,7 @@ TestCertificates::~TestCertificates() {
 void TestCertificates::issue(const std::string& name, const std::string& dns, const char* curve) {
   const Key key{EVP_EC_gen(curve), &EVP_PKEY_free};
   const auto certificate =
-      make(key.get(), dns, authority_->certificate.get(), authority_->key.get());
+      make(Kind::Leaf, key.get(), dns, authority_->certificate.get(), authority_->key.get());
   write_pem(path(name + ".pem"), [&](std::FILE* file) { PEM_write_X509(file, certificate.get()); });
   write_pem(path(name + "-key.pem"), [&](std::FILE* file) {
     PEM_write_PrivateKey(file, key.get(), nullptr, nullptr, 0, nullptr, nullptr);

@@ -8,7 +8,8 @@ namespace switchyard::host {
 /// A CA and what it signs, made for one test in a directory that goes with it.
 class TestCertificates {
 public:
-  TestCertificates();
+  /// With `above`, the CA is an intermediate one of that.
+  explicit TestCertificates(const TestCertificates* above = nullptr);
   ~TestCertificates();
   TestCertificates(const TestCertificates&) = delete;
   TestCertificates& operator=(const TestCertificates&) = delete;

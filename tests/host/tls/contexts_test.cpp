@@ -9,6 +9,7 @@
 #include <tests/host/tls/certificates.hpp>
 #include <tests/host/tls/handshake.hpp>
 
+#include <ctime>
 #include <fcntl.h>
 #include <fstream>
 #include <memory>
@@ -227,6 +228,27 @@ TEST_F(Tls, TrustsTheRootsItIsGivenAndNoOthers) {
     TlsSession client{context.get(), pair.ends[1], TlsSession::Role::Client};
     EXPECT_EQ(shake_hands(server, client).second, accepted ? Step::Done : Step::Failed);
   }
+}
+
+// A company's root has signed the authorities of other teams too.
+TEST_F(Tls, TrustsAnIntermediateAuthorityWithoutItsRoot) {
+  const TestCertificates ours{&files};
+  const TestCertificates sibling{&files};
+  config = {ours.ca(), ours.certificate(), ours.key(), true, true, {}};
+  const auto contexts = load();
+  EXPECT_EQ(contexts->untrusted(std::time(nullptr)), "");
+
+  const auto accepts = [&](const TestCertificates& who) {
+    config = {ours.ca(), who.certificate(), who.key(), false, false, {}};
+    const auto clients = load();
+    const Pair pair;
+    TlsSession server{contexts->server(ServerTls::Tagged), pair.ends[0], TlsSession::Role::Server};
+    TlsSession client{clients->client(true), pair.ends[1], TlsSession::Role::Client};
+    return shake_hands(server, client) == std::pair{Step::Done, Step::Done};
+  };
+  EXPECT_TRUE(accepts(ours));
+  EXPECT_FALSE(accepts(sibling));
+  EXPECT_FALSE(accepts(files));
 }
 
 TEST_F(Tls, ShowsWhatTheFileHasAndNoAuthorityBesides) {

@@ -135,6 +135,22 @@ TEST_F(ServerNamesTest, AsksClientsForWhatTheIdentitySays) {
   }
 }
 
+TEST_F(ServerNamesTest, TakesClientsOfAnIntermediateAuthority) {
+  const TestCertificates issuing{&plugin};
+  const auto roots = text_of(issuing.ca());
+  const auto identity = TlsIdentity::read(
+      text_of(issuing.certificate()), text_of(issuing.key()), roots, Clients::Required);
+  EXPECT_EQ(names.install(owner("peering"), "server.dc1.consul", *identity), "");
+  const auto contexts = TlsContexts::load(&config, {}, {listener}, &names);
+  const TlsConfig theirs{own.ca(), issuing.certificate(), issuing.key(), false, false, {}};
+  const auto dials = (*TlsContexts::load(&theirs, {}))->new_client(roots, true);
+  const Pair pair;
+  TlsSession server{(*contexts)->listener(0), pair.ends[0], TlsSession::Role::Server};
+  TlsSession client{dials.get(), pair.ends[1], TlsSession::Role::Client};
+  client.ask_for("server.dc1.consul", "");
+  EXPECT_EQ(shake_hands(server, client), (std::pair{Step::Done, Step::Done}));
+}
+
 TEST_F(ServerNamesTest, NamesItsOwnCaToClients) { // Go sends no certificate of another one
   const auto contexts = TlsContexts::load(&config, {}, {ListenerTls{}}, &names);
   const std::unique_ptr<SSL, decltype(&SSL_free)> server{
