@@ -165,7 +165,8 @@ net::awaitable<sy_status> resolve_and_connect(Dial& dial) {
     dial.found = std::move(found);
     dial.lookup_end.cancel();
   });
-  if (dial.lookup == 0) co_return dial.fail(SY_LIMIT, "too many names are being looked up");
+  if (dial.lookup == 0)
+    co_return dial.fail(SY_LIMIT, "too many dials wait for the address of a name");
   co_await dial.lookup_end.async_wait(net::as_tuple(net::use_awaitable));
   if (!dial.found) co_return dial.fail(SY_TIMED_OUT, "no address for " + host + " in time");
   if (!*dial.found)

@@ -70,7 +70,7 @@ Resolver::~Resolver() {
 std::uint64_t Resolver::start(std::string host, std::string port, std::function<void(Found)> done) {
   Name name{std::move(host), std::move(port)};
   const auto asked = asked_.find(name);
-  if (asked == asked_.end() ? !ask(name) : asked->second.size() >= kWaitingMax) return 0;
+  if (asked == asked_.end() ? !ask(name) : asked->second.size() >= kLookupsMax) return 0;
   asked_[name].insert(++last_);
   lookups_.emplace(last_, Lookup{std::move(name), std::move(done)});
   return last_;

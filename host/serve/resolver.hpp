@@ -30,7 +30,8 @@ public:
   using LookUp = std::function<Found(const std::string& host, const std::string& port)>;
 
   static constexpr std::size_t kThreadsMax = 4;
-  static constexpr std::size_t kWaitingMax = 64; ///< names, for a thread; lookups, for one name
+  static constexpr std::size_t kWaitingMax = 64;   ///< names, for a thread
+  static constexpr std::size_t kLookupsMax = 4096; ///< for one name: a proxy has one a client
 
   /// `loop` outlives it.
   explicit Resolver(Loop& loop, LookUp look_up = ask_system);

@@ -240,8 +240,8 @@ TEST_F(Dial, RefusesANameBehindTooManyOthers) {
   const SilentNames silent{look_up};
   PluginFixture plugin{config, look_up};
   std::vector<Dialled> dials(Resolver::kThreadsMax + Resolver::kWaitingMax + 1);
-  for (auto& each : dials)
-    ASSERT_EQ(begin(plugin, each, SY_DIAL_CLEAR, "slow.test:80"), SY_OK);
+  for (int port = 1; auto& each : dials)
+    ASSERT_EQ(begin(plugin, each, SY_DIAL_CLEAR, "slow.test:" + std::to_string(port++)), SY_OK);
   std::vector<std::future<sy_status>> waits;
   for (auto& each : dials)
     waits.push_back(each.status.get_future());

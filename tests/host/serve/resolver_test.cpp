@@ -158,6 +158,25 @@ TEST(Resolver, HasAPlaceForSoManyAndForWhatIsAbandoned) {
   gate.open_now.set_value();
 }
 
+// Whoever dials a backend for each client asks for one name as often as clients come at once.
+TEST(Resolver, TellsFarMoreLookupsOfOneNameThanNamesMayWait) {
+  Names names{[](auto&, auto&) -> Resolver::Found { return std::vector{kSomewhere}; }};
+  std::size_t told = 0;
+  std::promise<void> all_told;
+  const auto begun = names.on_loop([&] { // which hears of the address only after this
+    const auto tell = [&](const auto&) {
+      if (++told == Resolver::kLookupsMax) all_told.set_value();
+    };
+    std::size_t count = 0;
+    while (count <= Resolver::kLookupsMax && names.resolver->start("name", "80", tell) != 0)
+      ++count;
+    return count;
+  });
+  EXPECT_EQ(begun, Resolver::kLookupsMax);
+  if (begun >= Resolver::kLookupsMax) all_told.get_future().wait();
+  names.end();
+}
+
 TEST(Resolver, DropsWhatIsFoundTooLate) {
   constexpr auto kAtOnce = static_cast<std::ptrdiff_t>(Resolver::kThreadsMax);
   Gate gate;
