@@ -151,6 +151,25 @@ connect(Dial& dial, const net::ip::tcp::endpoint& endpoint, Timer::time_point un
       SY_REFUSED, "cannot connect to " + dial.address + ": " + std::strerror(error));
 }
 
+/// Fails as the first has: those that this machine cannot reach at all are the last in the order of
+/// getaddrinfo(3), and say nothing of the peer.
+net::awaitable<sy_status>
+connect_to_any(Dial& dial, const std::vector<net::ip::tcp::endpoint>& endpoints) {
+  sy_status first = SY_NOT_FOUND;
+  std::string why;
+  auto left = std::ssize(endpoints);
+  for (const auto& endpoint : endpoints) {
+    const auto now = Loop::Clock::now(); // one that drops all packets leaves the others their time
+    const auto status =
+        co_await connect(dial, endpoint, now + (dial.timer.expiry() - now) / left--);
+    if (status == SY_OK || dial.given_up != SY_OK) co_return status;
+    if (&endpoint != &endpoints.front()) continue;
+    first = status;
+    why = dial.text;
+  }
+  co_return dial.fail(first, why);
+}
+
 net::awaitable<sy_status> resolve_and_connect(Dial& dial) {
   if (const auto literal = parse_endpoint(dial.address))
     co_return co_await connect(dial, *literal, dial.timer.expiry());
@@ -172,14 +191,7 @@ net::awaitable<sy_status> resolve_and_connect(Dial& dial) {
   if (!*dial.found)
     co_return dial.fail(
         SY_NOT_FOUND, "no address for " + dial.address + ": " + dial.found->error());
-  sy_status status = SY_NOT_FOUND;
-  auto left = static_cast<std::ptrdiff_t>((*dial.found)->size());
-  for (const auto& endpoint : **dial.found) {
-    const auto now = Loop::Clock::now(); // one that drops all packets leaves the others their time
-    status = co_await connect(dial, endpoint, now + (dial.timer.expiry() - now) / left--);
-    if (status == SY_OK || dial.given_up != SY_OK) break;
-  }
-  co_return status;
+  co_return co_await connect_to_any(dial, **dial.found);
 }
 
 /// Why a server has closed that did so behind the handshake, as one of TLS 1.3 does when it refuses

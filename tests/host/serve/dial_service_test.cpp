@@ -220,6 +220,16 @@ TEST_F(Dial, LeavesTimeForTheNextAddressOfAName) {
     ::close(socket);
 }
 
+TEST_F(Dial, SaysWhyTheFirstAddressOfANameHasFailed) {
+  Peer peer;
+  peer.close();
+  look_up = [&](auto&, auto&) -> Resolver::Found { // the kernel lets no TCP go to a group
+    return std::vector{*parse_endpoint(peer.address), *parse_endpoint("224.0.0.1:80")};
+  };
+  EXPECT_EQ(dial(SY_DIAL_CLEAR, "two.test:80"), SY_REFUSED);
+  EXPECT_EQ(text, "cannot connect to two.test:80: Connection refused");
+}
+
 TEST_F(Dial, SaysWhenANameHasNoAddress) {
   look_up = [](auto&, auto&) -> Resolver::Found { return std::string{"no such name"}; };
   EXPECT_EQ(dial(SY_DIAL_CLEAR, "nowhere.test:80"), SY_NOT_FOUND);
