@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <utility>
 
 namespace switchyard::x509 {
 namespace {
@@ -46,6 +47,27 @@ X509Ptr certificate_of(const std::string& pem) {
 Key key_of(const std::string& pem) {
   std::string password; // given, so that nobody is asked for one
   return Key{PEM_read_bio_PrivateKey(reading(pem).get(), nullptr, nullptr, password.data())};
+}
+
+/// Of those in `pem` whose key is `key`, the one that ends last: while an authority is replaced or
+/// renewed there are several.
+X509Ptr certificate_with(const std::string& pem, EVP_PKEY* key) {
+  std::string password; // given, so that nobody is asked for one
+  const auto text = reading(pem);
+  X509Ptr last;
+  while (X509Ptr next{PEM_read_bio_X509(text.get(), nullptr, nullptr, password.data())}) {
+    if (EVP_PKEY_eq(X509_get0_pubkey(next.get()), key) != 1) continue;
+    if (!last ||
+        ASN1_TIME_compare(X509_get0_notAfter(next.get()), X509_get0_notAfter(last.get())) > 0)
+      last = std::move(next);
+  }
+  return last;
+}
+
+/// Edwards curves have their digest built in. Source: RFC 8410 §6.
+const EVP_MD* digest_for(const EVP_PKEY* key) {
+  return EVP_PKEY_is_a(key, "ED25519") == 1 || EVP_PKEY_is_a(key, "ED448") == 1 ? nullptr
+                                                                                : EVP_sha256();
 }
 
 /// What `write(bio)` writes; empty when it fails.
@@ -160,13 +182,14 @@ OrFailure<Certificate> make_authority(std::time_t now, int days, const std::stri
 
 OrFailure<Certificate> make_certificate(
     const Certificate& authority, const CertificateSubject& subject, std::time_t now, int days) {
-  const auto issuer = certificate_of(authority.certificate);
   const auto issuer_key = key_of(authority.key);
-  if (!issuer) return CertificateFailure{"the authority's file holds no certificate in PEM"};
+  if (!is_certificate(authority.certificate))
+    return CertificateFailure{"the authority's file holds no certificate in PEM"};
   if (!issuer_key)
     return CertificateFailure{
         "the authority's key file holds no private key in PEM without a password"};
-  if (X509_check_private_key(issuer.get(), issuer_key.get()) != 1) {
+  const auto issuer = certificate_with(authority.certificate, issuer_key.get());
+  if (!issuer) {
     return CertificateFailure{"the authority's certificate and key do not belong together"};
   }
   if (X509_check_ca(issuer.get()) != 1)
@@ -186,7 +209,7 @@ OrFailure<Certificate> make_certificate(
       add_extension(certificate, issuer.get(), NID_key_usage, "critical,digitalSignature") &&
       add_extension(certificate, issuer.get(), NID_ext_key_usage, usage) &&
       add_extension(certificate, issuer.get(), NID_subject_alt_name, alternative_names(subject)) &&
-      X509_sign(certificate, issuer_key.get(), EVP_sha256()) > 0;
+      X509_sign(certificate, issuer_key.get(), digest_for(issuer_key.get())) > 0;
   if (!made)
     return CertificateFailure{"the certificate for " + subject.common_name + " cannot be made"};
   return to_pem(certificate, draft.key.get());

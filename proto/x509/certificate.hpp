@@ -38,7 +38,8 @@ using OrFailure = boost::system::result<T, CertificateFailure>;
 make_authority(std::time_t now, int days, const std::string& uri = {});
 
 /// Makes a certificate signed by `authority`, valid for `days` from `now` but not beyond its
-/// authority. Fails when the authority's certificate and key do not belong together or it is none.
+/// authority. Of several certificates of authorities that of the key is taken. Fails when there is
+/// none of the key, or it is not that of an authority.
 [[nodiscard]] OrFailure<Certificate> make_certificate(
     const Certificate& authority, const CertificateSubject& subject, std::time_t now, int days);
 

@@ -129,6 +129,40 @@ TEST(Certificate, TakesALongName) {
   EXPECT_EQ(X509_check_host(read(server->certificate).get(), name.c_str(), 0, 0, nullptr), 1);
 }
 
+TEST(Certificate, IsSignedByTheAuthorityWhoseKeyIsThere) {
+  const auto old = make_authority(kNow, 5);
+  const auto next = make_authority(kNow, 5);
+  ASSERT_TRUE(old && next);
+  const Certificate both{old->certificate + next->certificate, next->key};
+  const auto server = make_certificate(both, server_subject("s1", "dc1", "consul"), kNow, 1);
+  ASSERT_TRUE(server) << server.error().text;
+  EXPECT_EQ(verify(*next, *server, X509_PURPOSE_SSL_SERVER), "ok");
+}
+
+/// An authority for `days` with a key of an Edwards curve; each of its texts has both.
+Certificate authority_with(EVP_PKEY* key, int days) {
+  const auto root = read(make_authority(kNow, days)->certificate);
+  X509_set_pubkey(root.get(), key);
+  EXPECT_GT(X509_sign(root.get(), key, nullptr), 0);
+  const std::unique_ptr<BIO, Free> bio{BIO_new(BIO_s_mem())};
+  PEM_write_bio_X509(bio.get(), root.get());
+  PEM_write_bio_PrivateKey(bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr);
+  char* bytes = nullptr;
+  const auto size = static_cast<std::size_t>(BIO_get_mem_data(bio.get(), &bytes));
+  return {{bytes, size}, {bytes, size}};
+}
+
+TEST(Certificate, IsSignedWithAnEdwardsKeyUnderItsRenewedCertificate) {
+  const std::unique_ptr<EVP_PKEY, Free> key{EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519")};
+  const auto ended = authority_with(key.get(), 1);
+  const auto renewed = authority_with(key.get(), 5);
+  const Certificate both{ended.certificate + renewed.certificate, renewed.key};
+  const auto now = kNow + 2 * kDay;
+  const auto server = make_certificate(both, server_subject("s1", "dc1", "consul"), now, 1);
+  ASSERT_TRUE(server) << server.error().text;
+  EXPECT_EQ(verify(renewed, *server, X509_PURPOSE_SSL_SERVER, now), "ok");
+}
+
 TEST(Certificate, NeedsAnAuthorityThatIsOne) {
   const auto one = make_authority(kNow, 5);
   const auto other = make_authority(kNow, 5);
