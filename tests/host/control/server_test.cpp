@@ -121,9 +121,12 @@ std::string answer_of(boost::asio::io_context& context, ControlServer::Dispatch 
   const auto path = dir.file("control.sock");
   const auto server = ControlServer::listen(context, path, std::move(dispatch), kHasty);
   if (!server) return server.error();
+  const UnixSocket socket;
+  if (!socket.connect(path)) return "not connected";
+  socket.send("{}\n"); // before the limit begins, which holds for the request too
   const auto work = boost::asio::make_work_guard(context);
   const std::jthread thread{[&] { context.run(); }};
-  auto answer = answer_to(path, "{}\n");
+  auto answer = socket.receive_all();
   context.stop();
   return answer;
 }

@@ -207,6 +207,7 @@ TEST_F(AcceptorTest, TurnsConnectionsAwayWhileNoDescriptorIsLeft) {
   start(*acceptor);
   while (turned_away == 0)
     on_loop([] {}); // ctest's time limit is the net
+  on_loop([] {});   // it has looked for another one to turn away
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
   EXPECT_EQ(taken, 0);
   EXPECT_EQ(acceptor->accepted(), static_cast<std::uint64_t>(turned_away));

@@ -189,10 +189,16 @@ protected:
   }
 
   ~RaftNode() override {
-    node->end();
-    host.on_loop(0, [this] { node->stop_timer(); });
+    bring_down(*node);
     node.reset();
     std::filesystem::remove_all(directory);
+  }
+
+  /// As the plugin's stop(), and the host after it: no loop comes to it any more.
+  void bring_down(Node& ending) {
+    ending.end();
+    host.on_loop(0, [&ending] { ending.stop_timer(); });
+    host.settle();
   }
 
   [[nodiscard]] virtual NodeSettings settings() const {
@@ -201,6 +207,8 @@ protected:
     settings.core.address = "s1:1";
     settings.data_dir = directory;
     settings.log.segment_bytes = 65536;
+    // These run on the machine's clock and its disk, which may both stand still.
+    settings.write_limit = settings.quiet_limit = settings.sync_limit = std::chrono::minutes{1};
     return settings;
   }
 
@@ -328,8 +336,7 @@ protected:
   void make() { node = std::make_unique<Node>(Host{host.get()}, metrics, settings(), nobody); }
 
   void restart() {
-    node->end();
-    host.on_loop(0, [this] { node->stop_timer(); });
+    bring_down(*node);
     make();
   }
 

@@ -216,10 +216,7 @@ protected:
     EXPECT_EQ(apply("a"), "1");
   }
 
-  ~RaftSuccession() override {
-    next->end();
-    host.on_loop(0, [this] { next->stop_timer(); });
-  }
+  ~RaftSuccession() override { bring_down(*next); }
 
   [[nodiscard]] NodeSettings settings() const override {
     auto settings = RaftNode::settings();
