@@ -42,11 +42,21 @@ std::string standing(const Member& member) {
   return member.trouble.empty() ? how : how + ": " + member.trouble;
 }
 
+/// Whoever restarts one server after another waits until none lacks anything.
+std::string backlog(const Member& member, const json::object& answer) {
+  if (member.leader || !member.answers || !member.follows()) return {};
+  const auto committed = answer.at("log").at("committed").to_number<std::uint64_t>();
+  if (member.match >= committed) return {};
+  return ", has " + std::to_string(member.match) + " of " + std::to_string(committed) + " entries";
+}
+
 std::string peers_text(const json::object& answer) {
   Table table{{{"SERVER"}, {"ADDRESS"}, {"VOTE"}, {"ROLE"}}};
   const auto members = members_in(answer);
-  for (const auto& member : members)
-    table.add({member.id, member.address, member.voter ? "yes" : "no", standing(member)});
+  for (const auto& member : members) {
+    const auto role = standing(member) + backlog(member, answer);
+    table.add({member.id, member.address, member.voter ? "yes" : "no", role});
+  }
   std::string shown = table.text();
   shown += "\nthis server: " + text(answer, "id") + ", " + text(answer, "role") + " in term " +
            (answer.if_contains("term") != nullptr ? json::serialize(answer.at("term")) : "") +

@@ -10,10 +10,11 @@ import socket
 import tempfile
 import unittest
 
-from raft_nodes import Cluster, Ours, until
+from raft_nodes import HEARTBEAT, Cluster, Ours, resume, until
 from road import Road
 
-from server import Server, command  # the path is set by raft_nodes
+from process import freeze  # the path is set by raft_nodes
+from server import Server, command
 
 
 class ClusterCommand(unittest.TestCase):
@@ -57,6 +58,23 @@ class ClusterCommand(unittest.TestCase):
             self.on(other, "add", first.name, first.address, "--nonvoter", "--yes")  # it still has its log
             votes = {server["id"]: server["voter"] for server in self.peers(other)["servers"]}
             self.assertEqual((votes[first.name], len(votes)), (False, 3))
+
+    def test_peers_tells_who_has_not_caught_up(self):
+        leader, behind = Ours("s1", self.directory), Ours("s2", self.directory)
+        self.addCleanup(leader.start(bootstrap=True, swap={"pause": "10s"}).kill)
+        self.addCleanup(behind.start().kill)
+        until(leader.leads, "a cluster of one")
+        leader.server.file.write_text(leader.server.file.read_text().replace(f'"{HEARTBEAT}ms"', '"1h"'))
+        command("reload", "--socket", leader.server.socket)
+        until(leader.leads, "it goes on, and will miss nobody")
+        self.on(leader, "add", behind.name, behind.address, "--nonvoter")
+        caught_up = lambda: re.search("s2 .* follower$", self.on(leader, "peers"), re.M)
+        until(caught_up, "it has the log")
+        freeze(behind.pid)
+        self.assertEqual(leader.apply("set a 1"), "ok")
+        self.assertRegex(self.on(leader, "peers"), r"s2 .* follower, has \d+ of \d+ entries\n")
+        resume(behind)
+        until(caught_up, "it has that too")
 
     def test_a_transfer_fails_when_the_election_does(self):
         with Cluster(self.directory, [Ours, Ours, Ours], road=lambda address: Road(self, address)) as cluster:
