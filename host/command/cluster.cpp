@@ -289,6 +289,15 @@ ExitCode cluster_add(const Target& target, const ClusterOrder& order) {
     }
     if ((known && (order.nonvoter || known->voter)) || text(peers, "role") != "leader")
       return add();
+    if (known && known->brought != 0) { // which the leader remembers, whatever has become of it
+      return report(
+          target.output,
+          kFailed,
+          order.id +
+              " gets no vote: it was not empty when it was added. Remove it, empty it, and "
+              "add it again. " +
+              kWhoJoins);
+    }
     if (!is_reachable(order.address)) {
       if (order.nonvoter) return add();
       return report(

@@ -193,6 +193,9 @@ class ClusterCommand(unittest.TestCase):
             for words in ["--nonvoter"], []:
                 self.assertRegex(self.on(leader, "add", stranger.name, stranger.address, *words, expected=1), "it was not empty.* has not been added")
                 self.assertEqual([server["id"] for server in self.peers(leader)["servers"]], ["s1"])
+            self.on(leader, "add", stranger.name, stranger.address, "--nonvoter", "--yes")
+            until(lambda: any(server.get("brought") for server in self.peers(leader)["servers"]), "it has answered")
+            self.assertIn("Remove it, empty it, and add it again", self.on(leader, "add", stranger.name, stranger.address, expected=1))
 
     def test_nor_does_one_with_a_later_term(self):
         with Cluster(self.directory, [Ours]) as here, Cluster(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-raft-")), [Ours] * 2) as there:
