@@ -105,7 +105,7 @@ std::string problem_of(const Raft& raft, const sy_raft_change& change) {
     std::string there{}; ///< another server at that address
   } known{view(change.id), view(change.address)};
 
-  if (change.kind != SY_RAFT_REMOVE && !is_target(view(change.address)))
+  if (change.kind != SY_RAFT_REMOVE && !is_target_for_others(view(change.address)))
     return no_target(view(change.address));
   const auto look = [](void* into, const sy_raft_state* state) {
     auto& wanted = *static_cast<Known*>(into);
@@ -173,7 +173,7 @@ ControlReply bootstrap(const Cluster::Post& post, const Raft& raft, const json::
   }
   std::vector<sy_raft_server> servers;
   for (const auto& founder : founders) {
-    if (!is_target(founder.address)) return failure(no_target(founder.address));
+    if (!is_target_for_others(founder.address)) return failure(no_target(founder.address));
     servers.push_back({to_c(founder.id), to_c(founder.address), 1, 0});
   }
   const auto begin = [&](sy_raft_done done, void* context) {

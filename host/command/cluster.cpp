@@ -269,7 +269,7 @@ ExitCode cluster_add(const Target& target, const ClusterOrder& order) {
     const auto* done = order.nonvoter ? " is a member without a vote" : " is a member";
     return carry_out(target, to_add(order, !order.nonvoter), order.id + done);
   };
-  if (order.yes || !is_target(order.address)) return add();
+  if (order.yes || !is_target_for_others(order.address)) return add(); // which says so
   return with_peers(target, [&](const json::object& peers) {
     const auto known = member_in(peers, order.id);
     if (known && known->address != order.address) {

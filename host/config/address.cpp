@@ -1,5 +1,7 @@
 #include "address.hpp"
 
+#include <proto/settings/address.hpp>
+
 #include <arpa/inet.h>
 
 #include <charconv>
@@ -57,6 +59,10 @@ bool is_target(std::string_view text) {
   const auto port = parse_port(text.substr(colon + 1));
   if (!port || *port == 0) return false;
   return parse_address(text).has_value() || text.find_first_of(":[] ") == colon;
+}
+
+bool is_target_for_others(std::string_view text) {
+  return is_target(text) && settings::can_be_advertised(text);
 }
 
 } // namespace switchyard::host

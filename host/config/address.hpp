@@ -20,8 +20,10 @@ struct Address {
 /// Reads "127.0.0.1:8300" or "[::1]:8300"; names and zones are not addresses. Pure.
 [[nodiscard]] std::optional<Address> parse_address(std::string_view text);
 
-/// Whether another machine could dial it: "ip:port", "[ip]:port" or "name:port", the port not 0.
-/// Pure.
+/// Whether it can be dialled: "ip:port", "[ip]:port" or "name:port", the port not 0. Pure.
 [[nodiscard]] bool is_target(std::string_view text);
+
+/// The same for another machine, to which 0.0.0.0 and [::] would mean itself. Pure.
+[[nodiscard]] bool is_target_for_others(std::string_view text);
 
 } // namespace switchyard::host

@@ -103,6 +103,8 @@ class ClusterCommand(unittest.TestCase):
             other = next(node for node in cluster.nodes if node is not leader)
             for words, sentence in (
                 (("add", "s9", "nowhere"), '"nowhere" is no address that other servers can dial'),
+                (("add", "s9", "0.0.0.0:" + other.address.rpartition(":")[2]), "is no address that other servers can dial"),
+                (("add", "s9", "[::]:8300", "--yes"), "is no address that other servers can dial"),
                 (("add", "s9", "127.0.0.1:1"), "nobody answers at 127.0.0.1:1: "),
                 (("add", other.name, other.address, "--nonvoter"), f"{other.name} has a vote"),
                 (("add", other.name, leader.address), f"{other.name} is at {other.address}"),
@@ -122,6 +124,7 @@ class ClusterCommand(unittest.TestCase):
             self.assertIn("--yes", self.on(one, "bootstrap", expected=2))
             for mistake in "s1=127.0.0.1:8300", ["s1=127.0.0.1:8300"]:
                 self.assertIn("takes an array of objects", one.server.ask("cluster.bootstrap", servers=mistake)["error"])
+            self.assertIn("is no address", self.on(one, "bootstrap", "--yes", f"s1={one.address}", "s2=0.0.0.0:8300", expected=1))
             self.on(one, "bootstrap", "--yes")
             until(one.leads, one.exchange("state"))
             self.assertIn("already", self.on(one, "bootstrap", "--yes", expected=1))
