@@ -236,7 +236,7 @@ std::string next_leader(const Target& target) {
 /// Raft is done with a transfer once an election has begun, whoever wins it.
 ExitCode transfer(const Target& target, const std::string& from, const std::string& to) {
   return with_answer(
-      target, {{"command", "cluster.transfer"}, {"id", to}}, [&](const json::object& answer) {
+      target, {{"command", "cluster.transfer"}, {"id", to}}, [&](json::object answer) {
         const auto leader = next_leader(target);
         if (leader.empty() || leader == from || (!to.empty() && leader != to)) {
           return report(
@@ -246,6 +246,7 @@ ExitCode transfer(const Target& target, const std::string& from, const std::stri
                   (leader.empty() ? "nobody is known to lead" : leader + " leads") +
                   ": see \"switchyard cluster peers\", and the logs of the others");
         }
+        answer["leader"] = leader;
         target.output == Output::Json ? print(answer) : print(leader + " leads\n");
         return kDone;
       });

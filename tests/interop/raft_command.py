@@ -46,6 +46,8 @@ class ClusterCommand(unittest.TestCase):
             self.assertIn("leads already", self.on(first, "transfer", first.name, expected=1))
             self.assertEqual(self.on(first, "transfer", other.name).strip(), f"{other.name} leads")
             self.assertEqual(self.peers(other)["role"], "leader")
+            self.assertEqual(json.loads(self.on(other, "transfer", first.name, "--json"))["leader"], first.name)
+            cluster.lead(other)
 
             cluster.write("set a 1")
             self.on(other, "snapshot")
