@@ -110,6 +110,13 @@ void Instance::take_over(const State& state) {
   const auto handed = decode_hand_over(state.data);
   open();
   node_.take_over(handed, state.descriptors[0]);
+  // Founding here would leave the version before with a directory that it has not handed over.
+  if (handed.last_index == 0 && !config_.founders.servers.empty()) {
+    host_.log(
+        SY_LOG_WARN,
+        "config.bootstrap is looked at by a start, not by a reload: this server is in no cluster "
+        "until it is restarted");
+  }
   renewals_.start(host_, "raft-renewal", 1);
 }
 

@@ -260,6 +260,13 @@ class Swap(unittest.TestCase):
         self.addCleanup(node.start().kill)
         node.server.wait_for_line("has a cluster of one already")
 
+    def test_so_are_founders_that_come_with_a_reload(self):
+        node = Ours("s1", self.directory).start(bootstrap=False, swap={"pause": "10s"})
+        self.addCleanup(node.kill)
+        node.server.file.write_text(node.server.file.read_text().replace("bootstrap = false", "bootstrap = true"))
+        command("reload", "--socket", node.server.socket)
+        node.server.wait_for_line("config.bootstrap is looked at by a start")
+
 
 if __name__ == "__main__":
     unittest.main()
