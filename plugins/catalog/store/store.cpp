@@ -109,7 +109,8 @@ options_of(std::shared_ptr<rocksdb::EventListener> listener, Store::Complain com
   options.arena_block_size = 256U << 10; // what an idle one takes
   options.max_open_files = kOpenFilesMax;
   options.max_background_jobs = 2;
-  options.max_file_opening_threads = 1; // of 16, one that cannot be started ends the process
+  options.avoid_flush_during_shutdown = true; // flush_at_end() has, if it can be done
+  options.max_file_opening_threads = 1;       // of 16, one that cannot be started ends the process
   options.info_log = std::make_shared<Complaints>(std::move(complain));
   options.listeners.push_back(std::move(listener));
   options.row_cache = rocksdb::NewLRUCache(kRowCacheBytes);
@@ -312,7 +313,7 @@ private:
 };
 
 Store::Store(const std::string& directory, Durable durable, Complain complain)
-    : flushes_{std::make_shared<Flushes>(std::move(durable))} {
+    : directory_{directory}, flushes_{std::make_shared<Flushes>(std::move(durable))} {
   std::error_code later; // RocksDB would make it too, but complains first
   std::filesystem::create_directory(directory, later);
   rocksdb::DB* opened = nullptr;
@@ -347,7 +348,8 @@ Store::Unread Store::close() {
 void Store::flush_at_end() noexcept {
   if (std::exchange(ended_, true)) return;
   try {
-    flush_and_wait();
+    // A damaged one is moved away before a swap; after a flush that fails RocksDB sleeps for 1 s.
+    if (std::filesystem::exists(directory_)) flush_and_wait();
   } catch (const std::exception&) { // raft's log has it still
   }
   flushes_->fall_silent();

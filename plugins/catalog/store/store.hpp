@@ -115,7 +115,7 @@ public:
   /// Opens the database in `directory`, which is made if only it is missing. Throws Failure.
   Store(const std::string& directory, Durable durable, Complain complain);
 
-  /// Everything committed is durable then, unless the disk fails.
+  /// Everything committed is durable then, unless the disk fails or the directory has gone.
   ~Store();
 
   Store(const Store&) = delete;
@@ -167,6 +167,7 @@ private:
   void flush(bool wait);
   void flush_at_end() noexcept;
 
+  const std::string directory_;
   const std::shared_ptr<Flushes> flushes_;
   Unread unread_;
   std::shared_ptr<Database> database_;

@@ -185,6 +185,22 @@ TEST(Store, HasThatIndexAgainAfterItWasClosed) {
   EXPECT_EQ(store->applied(), 7U);
 }
 
+// RocksDB would complain, and then sleep for all of swap.pause.
+TEST(Store, TriesNoFlushIntoADirectoryThatWasMovedAway) {
+  TemporaryStore around;
+  around.reopen([](const std::string& directory) {
+    std::atomic<int> complaints = 0;
+    {
+      Store store{directory + "/state", {}, [&](std::string_view) { ++complaints; }};
+      auto changes = store.begin();
+      changes.put("ka", "1");
+      store.commit(changes, 1);
+      std::filesystem::rename(directory + "/state", directory + "/damaged");
+    }
+    EXPECT_EQ(complaints, 0);
+  });
+}
+
 TEST(Store, FailsOnAFullDiskAndOpensAgainWhenThereIsRoom) {
   TemporaryStore store;
   store.apply(1, [](Transaction& transaction) { transaction.put("ka", "1"); });
