@@ -68,12 +68,14 @@ void Upkeep::look() {
   const auto restores = server_.records().restores();
   if (std::exchange(restores_, restores) != restores) clean_.clear(); // their remains may be back
   std::set<std::string> known;
+  std::set<std::string> active; // a new token for one that has ended begins with nothing
   for (const auto& peering : server_.records().peerings()) {
     known.insert(peering.id());
+    if (peerstream::is_active(peering)) active.insert(peering.id());
     look_at(peering);
   }
   std::erase_if(clean_, [&](const auto& each) { return !known.contains(each.first); });
-  sessions_.forget_but(known);
+  sessions_.forget_but(active);
   for (const auto& [id, session] : sessions_.all()) {
     // Nobody has deleted it: an older backup was restored, and a newer one may follow.
     if (!known.contains(id) && !session->terminates()) session->leave();

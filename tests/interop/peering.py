@@ -215,6 +215,7 @@ class Peering(Peered):
         there.ask("PeeringDelete", Name="here")
         until(lambda: here.state("there") == TERMINATED, "it has ended at the other side")
         here.ask("GenerateToken", PeerName="there")
+        self.assertEqual(here.ask("PeeringRead", Name="there").Peering.StreamStatus.ByteSize(), 0, "nobody has come with it")
         command("plugin", "swap", "peering", "--socket", here.members[0].server.socket)
         self.assertEqual(here.state("there"), PENDING)
 
