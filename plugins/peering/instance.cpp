@@ -35,6 +35,12 @@ void Instance::activate() {
   static_cast<void>(worker_has_come_round().wait_for(kFirstLookLimit));
 }
 
+// A reload may have brought another datacenter. It is not refused: it may be the right one at last.
+void Instance::take_over(const State&) {
+  activate();
+  server_.worker().post([this] { server_.background().start(warn_of_other_datacenter(server_)); });
+}
+
 void Instance::changed(std::uint64_t, bool leads) {
   const bool led = server_.leads();
   server_.lead(leads);

@@ -31,7 +31,7 @@ public:
   /// Streams end, and are opened again at, or by, the next version.
   void quiesce(const StateSink&) { leave(); }
 
-  void take_over(const State&) { activate(); }
+  void take_over(const State&);
 
   /// Streams end, or grpc would wait for those that were dialled.
   void drain(std::chrono::nanoseconds, DrainDone done) {

@@ -59,7 +59,8 @@ GrpcStatus no_name(const std::string& name) {
       name + " is not a valid peer name. Peering names must be valid DNS labels in lower case.");
 }
 
-/// Each plugin has its own `datacenter`, and a token would carry a wrong one to the other cluster.
+/// Each plugin has its own `datacenter`, and a token or a stream would carry a wrong one to the
+/// other cluster.
 Task<std::optional<GrpcStatus>> other_datacenter(Server& server) {
   const std::vector no_fields{std::byte{0x80}};
   const auto [read, reply] = co_await server.call_bytes("Catalog.ListDatacenters", no_fields);
@@ -149,6 +150,11 @@ void add(
 
 } // namespace
 
+Task<> warn_of_other_datacenter(Server& server) {
+  if (const auto wrong = co_await other_datacenter(server))
+    server.host().log(SY_LOG_WARN, "peers may not get through: " + wrong->message);
+}
+
 Task<GrpcResult<messages::GenerateTokenResponse>>
 Management::generate_token(messages::GenerateTokenRequest request) const {
   if (!is_peer_name(request.peername())) co_return no_name(request.peername());
@@ -216,6 +222,7 @@ Management::establish(messages::EstablishRequest request) const {
   if (!is_peer_name(request.peername())) co_return no_name(request.peername());
   const auto token = peerstream::decode_token(request.peeringtoken());
   if (!token) co_return invalid(token.error().text);
+  if (auto wrong = co_await other_datacenter(server_)) co_return *std::move(wrong);
   if (server_.records().peering(token->peer_id))
     co_return invalid(
         "cannot create a peering within the same cluster (datacenter " +

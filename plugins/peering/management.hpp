@@ -12,6 +12,10 @@
 
 namespace switchyard::peering {
 
+/// Logs it if the plugin's `datacenter` is not the catalog's: peers that dial in know this cluster
+/// by a certificate for the name that it had. On the thread of peerings.
+[[nodiscard]] Task<> warn_of_other_datacenter(Server& server);
+
 /// What the operators of this cluster ask for: the methods of PeeringService. Only the leader
 /// carries them out.
 class Management {

@@ -202,6 +202,11 @@ class Peering(Peered):
             return "datacenter is dc3 in the configuration of peering and dc1" in raised.exception.details()
 
         until(says_why, "the refusal of a leader")
+        token = Cluster(self, 1).ask("GenerateToken", PeerName="here").PeeringToken
+        self.assertIn("datacenter is dc3", self.refused(FOLLOWS, lambda: here.ask_one(member, "Establish", PeerName="there", PeeringToken=token)))
+        member.server.file.write_text(member.server.file.read_text().replace('"dc3"', '"dc4"'))
+        command("reload", "--socket", member.server.socket)
+        member.server.wait_for_line("peers may not get through: datacenter is dc4")
 
     def test_a_name_is_used_again(self):
         here, there = self.sharing()
