@@ -68,6 +68,9 @@ std::string why_it_stays(
     const PluginConfig& wanted,
     const StayingPlugins& staying) {
   if (const auto failed = staying.find(wanted.name); failed != staying.end()) return failed->second;
+  const auto bytes = sha256_of(source_of(draft.next.host, wanted)).value_or("");
+  if (const auto judged = draft.records().no_step_back(wanted.name, bytes); !judged)
+    return "the next start will refuse it too: " + judged.error().text;
   const auto* serving = known.serving().manifest();
   if (serving != nullptr && serving->exclusive) return "plugin swap takes it, or a restart";
   if (const auto refusal = draft.around.swaps.not_now(wanted.name, draft.next.swap))

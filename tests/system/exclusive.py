@@ -333,6 +333,16 @@ class Exclusive(unittest.TestCase):
             server.file.write_text(server.file.read_text() + '[plugin.missing]\nlibrary = "missing.so"\n')
             self.assertIn("aside; but exclusive was swapped one way", command("check", "--config", server.file, expected=1))
 
+    def test_nor_is_a_restart_advised_after_a_downgrade(self):
+        installed = self.directory / "exclusive_good.so"
+        before = shutil.copy(installed, self.directory / "before.so")
+        with self.server() as server:
+            (self.directory / "exclusive_one_way.so").replace(installed)
+            command("plugin", "swap", "exclusive", "--socket", server.socket)
+            before.replace(installed)
+            said = command("reload", "--dry-run", "--keep", "--socket", server.socket)
+            self.assertRegex(said, f"the next start will refuse it too: .*{STEP_BACK}")
+
     def test_nor_does_it_to_take_the_plugin_out_and_in(self):
         with self.server() as server:
             self.swap(server, "one_way")
