@@ -22,6 +22,21 @@ or_else(const ReloadDraft& draft, const PluginConfig& wanted, const std::string&
   return ", or reload with --discard to take what the file says" + (held ? "; " + *held : "");
 }
 
+/// What has put a version in the place of the file's: a reload may have brought the one that
+/// has crashed.
+std::string bringer(const ReloadDraft& draft, const PluginConfig& plugin) {
+  return draft.records().is_quarantined(plugin.name) ? "a quarantine" : "plugin swap";
+}
+
+/// How who keeps such a version comes to the file's, which has the bytes `configured`.
+std::string
+way_to_file(const ReloadDraft& draft, const PluginConfig& wanted, const std::string& configured) {
+  if (!draft.records().why_not_back(wanted, configured).empty()) return {};
+  const auto held = draft.records().held_against(wanted.name, configured);
+  return "; \"switchyard plugin swap " + wanted.name + "\" takes \"" + wanted.library + '"' +
+         (held ? ", but " + *held : "");
+}
+
 /// Versions that `plugin swap` has put in the place of what the file says.
 ReloadFault settle_swapped(ReloadDraft& draft, Swapped swapped) {
   std::vector<std::string> asked;
@@ -30,8 +45,8 @@ ReloadFault settle_swapped(ReloadDraft& draft, Swapped swapped) {
     if (plugin.swapped.empty()) continue;
     if (wanted == draft.next.plugins.end()) {
       draft.warn(
-          "plugin " + plugin.name +
-          " goes with the version that plugin swap has brought: under another name, or when it is "
+          "plugin " + plugin.name + " goes with the version that " + bringer(draft, plugin) +
+          " has brought: under another name, or when it is "
           "added again, it has what the file says");
       continue;
     }
@@ -46,16 +61,14 @@ ReloadFault settle_swapped(ReloadDraft& draft, Swapped swapped) {
     } else if (swapped == Swapped::Keep && !pinned_away) {
       wanted->swapped = plugin.swapped;
       draft.warn(
-          "plugin " + plugin.name + " keeps the version that plugin swap has brought" +
-          (draft.records().why_not_back(*wanted, configured).empty()
-               ? "; \"switchyard plugin swap " + plugin.name + "\" takes \"" + wanted->library + '"'
-               : ""));
+          "plugin " + plugin.name + " keeps the version that " + bringer(draft, plugin) +
+          " has brought" + way_to_file(draft, *wanted, configured));
     } else if (swapped != Swapped::Discard) {
       const auto to_keep = pinned_away ? "set sha256 to " + sha256 + " and reload" : "reload";
       asked.push_back(
-          draft.next.at(wanted->place) + ": plugin." + plugin.name +
-          ": plugin swap has put another version (sha256 " + sha256.substr(0, 16) +
-          "…) in the place of \"" + wanted->library + "\": " + to_keep + " with --keep to keep it" +
+          draft.next.at(wanted->place) + ": plugin." + plugin.name + ": " + bringer(draft, plugin) +
+          " has put another version (sha256 " + sha256.substr(0, 16) + "…) in the place of \"" +
+          wanted->library + "\": " + to_keep + " with --keep to keep it" +
           or_else(draft, *wanted, configured));
     }
   }

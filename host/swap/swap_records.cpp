@@ -146,9 +146,10 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
     const auto used = about(plugin.name, in_use(record));
     if (const auto why = outdated(record, plugin); !why.empty()) {
       sentences.push_back(
-          used + ", which plugin swap has brought, is not used any more: " + why +
-          (record.quarantined ? "; so no quarantine holds, and what plugins.toml says is started"
-                              : ""));
+          record.quarantined
+              ? used + " is not used any more: " + why +
+                    "; so no quarantine holds, and what plugins.toml says is started"
+              : used + ", which plugin swap has brought, is not used any more: " + why);
       unused_.insert(plugin.name);
     } else {
       auto& said = sentences.emplace_back(
@@ -194,6 +195,11 @@ SwapRecords::why_not_back(const PluginConfig& table, std::string_view sha256) co
   return table.sha256.empty() || table.sha256 == sha256 ? "" : "is not what its sha256 pins";
 }
 
+bool SwapRecords::is_quarantined(std::string_view plugin) const {
+  const auto found = records_.find(plugin);
+  return found != records_.end() && found->second.quarantined;
+}
+
 void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& problems) const {
   std::string names;
   std::string caution;
@@ -228,8 +234,7 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
   const auto known = record;
   const auto quarantined = count_crash(record, crash);
   if (record == known) return std::nullopt;
-  auto sentence = about(crash.plugin, record.now) +
-                  ", which plugin swap has brought, has crashed " + times(record.crashes);
+  auto sentence = about(crash.plugin, record.now) + " has crashed " + times(record.crashes);
   if (quarantined) {
     sentence += ": it is quarantined and " + record.before->version + " (sha256 " +
                 short_hash(*record.before) + ") is used; the next plugin swap lifts that";

@@ -64,6 +64,9 @@ public:
   [[nodiscard]] std::string_view
   why_not_back(const PluginConfig& table, std::string_view sha256) const;
 
+  /// Whether what is used of `plugin` stands in for a version that has crashed.
+  [[nodiscard]] bool is_quarantined(std::string_view plugin) const;
+
   /// Adds to `problems`, which keep a server with the overlaid `config` from starting, how to start
   /// without what was swapped in: if anything was, and they are about plugins.
   void add_way_out(const Config& config, std::vector<std::string>& problems) const;

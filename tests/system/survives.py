@@ -640,7 +640,9 @@ class Crashes(VersionCase):
             self.assertEqual(self.crash(process), -signal.SIGILL)
             process = self.start()
         self.assertEqual(self.plugin()["sha256"], good)
-        for said in process.log, self.ask("reload", expected=1), self.ask("reload", "--discard", "--dry-run"):
+        kept = self.ask("reload", "--keep")
+        self.assertIn("keeps the version that a quarantine has brought", kept)
+        for said in process.log, kept, self.ask("reload", expected=1), self.ask("reload", "--discard", "--dry-run"):
             self.assertIn("was quarantined for crashing the server", said, "whoever is shown the way back to it")
         process.stop()
         self.write(sha256=hashlib.sha256(self.bad.read_bytes()).hexdigest())
