@@ -10,8 +10,48 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <string>
+#include <unistd.h>
+#include <vector>
+
 namespace switchyard::host {
 namespace {
+
+/// Why this user can make nothing in `directory`; empty: they can.
+std::string why_unwritable(const std::filesystem::path& directory) {
+  const auto path = directory / "."; // which a file has not
+  return ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) == 0 ? "" : std::strerror(errno);
+}
+
+/// A start makes data_dir with what is above it, and no other directory. Whoever starts the server
+/// may make either, as the unit of the package does.
+std::vector<std::string> places_missing(const HostConfig& host) {
+  namespace fs = std::filesystem;
+  std::vector<std::string> sentences;
+  std::error_code unknown;
+  const auto data_dir = fs::absolute(host.data_dir, unknown).lexically_normal() / "";
+  auto there = data_dir;
+  while (!fs::exists(there, unknown) && there.has_relative_path())
+    there = there.parent_path();
+  if (const auto why = why_unwritable(there); there != data_dir && !why.empty()) {
+    sentences.push_back(
+        "host.data_dir is not there, and this user cannot make it in " + there.native() + ": " +
+        why);
+  }
+  const auto of_socket =
+      fs::absolute(control_socket(host), unknown).lexically_normal().remove_filename();
+  const bool made = data_dir.native().starts_with(of_socket.native());
+  if (made && !fs::exists(of_socket, unknown)) return sentences;
+  if (const auto why = why_unwritable(of_socket); !why.empty()) {
+    sentences.push_back(
+        "this user cannot make host.control_socket in " + of_socket.native() + ": " + why);
+  }
+  return sentences;
+}
 
 ExitCode judge_and_tell(const Target& target) {
   const auto config = load(target.config);
@@ -22,6 +62,8 @@ ExitCode judge_and_tell(const Target& target) {
   boost::json::array warnings(plugins.warnings.begin(), plugins.warnings.end());
   for (const auto& doubt : doubts(*config))
     warnings.emplace_back(doubt);
+  for (const auto& missing : places_missing(config->host))
+    warnings.emplace_back(missing);
   for (const auto& listener : config->listeners) { // the file may be meant for another machine
     const auto failure = Acceptor::try_alone({parse_endpoint(listener.address)->address(), 0});
     if (!failure) continue;

@@ -75,6 +75,16 @@ class Listeners(unittest.TestCase):
     def test_is_told_when_it_is_none_of_this_machine(self):
         self.assertIn("cannot have 203.0.113.77:8300 on this machine", self.check("203.0.113.77:8300", expected=0, insecure=True))
 
+    def test_so_is_a_place_that_a_start_cannot_make(self):
+        file = directory / "places.toml"  # short, for a socket's path
+        for host, sentence in (
+            ({"control_socket": directory / "none/control.sock"}, "cannot make host.control_socket in .*/none/: No such file"),
+            ({"data_dir": directory / "made/deep", "control_socket": directory / "made/control.sock"}, r"fine \(.*\)\n$"),
+        ):
+            with self.subTest(host):
+                file.write_text(configuration(directory, host=host, plugins={}))
+                self.assertRegex(command("check", "--config", file), sentence)
+
     def test_every_loopback_address_is_served(self):
         listeners = [
             {"name": "one", "address": "127.0.0.1:0"},

@@ -183,6 +183,15 @@ class Trust(VersionCase):
             checking.wait_for_line(sentence)
             self.assertEqual(checking.wait(), 0)
 
+    @unittest.skipUnless(os.geteuid() == 0, "only root gives files away")
+    def test_that_user_is_told_of_a_data_dir_that_only_root_could_make(self):
+        self.write()
+        self.directory.chmod(0o755)
+        checking = Process([self.install(BINARY, "switchyard"), "check", "--config", self.file], user=65534, cwd=self.directory)
+        self.addCleanup(checking.kill)
+        checking.wait_for_line(f"but host.data_dir is not there, and this user cannot make it in {self.directory}: Permission denied")
+        self.assertEqual(checking.wait(), 0)
+
     def test_a_swapped_version_takes_its_new_signature_along(self):
         self.sign_all_with_a_new_key()
         process = self.start()
