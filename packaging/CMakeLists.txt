@@ -19,7 +19,7 @@ string(REPLACE "are relative to the directory the server is started in." "are re
   "${settings}")
 string(REPLACE "\n\n[host]" "\n# The READMEs that are named here are in /usr/share/doc/switchyard.\n\n[host]" settings "${settings}")
 string(REPLACE "Prove a change with `switchyard check`."
-  "Prove a change with `switchyard check --config /etc/switchyard/plugins.toml`." settings "${settings}")
+  "Prove a change with `cd /etc/switchyard && switchyard check`." settings "${settings}")
 file(WRITE ${made}/plugins.toml "${settings}")
 install(FILES ${made}/plugins.toml DESTINATION /etc/switchyard COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES switchyard.service DESTINATION /lib/systemd/system COMPONENT system EXCLUDE_FROM_ALL)
