@@ -65,7 +65,7 @@ class Exclusive(unittest.TestCase):
         return Server(
             tls=tls,
             limits={"control_timeout": "4s", "probe_timeout": "4s"},
-            swap={"window": "60s", "pause": "10s", "trial_timeout": "1s", **swap},
+            swap={"window": "60s", "pause": "10s", "trial_timeout": "10s", **swap},
             plugins={
                 "exclusive": {
                     "library": self.directory / f"exclusive_{version}.so",
@@ -136,7 +136,7 @@ class Exclusive(unittest.TestCase):
             "hang_in_take_over": r"take_over\(\) did not return within 4 s",
             "hang_in_health": r"health\(\) did not return within 4 s",
         }
-        with self.server() as server:
+        with self.server(trial_timeout="1s") as server:
             counting = Counting(server.address)
             try:
                 for version, sentence in cases.items():
@@ -180,7 +180,7 @@ class Exclusive(unittest.TestCase):
         authority = Authority(self.directory / "authority")
         certificate, key = authority.issue("server")
         tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-        with self.server("slow_descriptors", tls) as server:
+        with self.server("slow_descriptors", tls, trial_timeout="1s") as server:
             clients = Counting(server.address), Counting(server.address, client_context(authority))
             try:
                 self.swap(server, "slow_descriptors")

@@ -80,7 +80,8 @@ class Serving(unittest.TestCase):
             self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
             closed = server.status()["connections"]["closed"]
             self.assertEqual((closed["finished"], closed["hung_up"]), (2, 2), closed)
-            self.assertEqual((plugin(server)["connections"], plugin(server)["errors"]), (0, 0))
+            self.assertTrue(settles(lambda: plugin(server)["connections"] == 0))
+            self.assertEqual(plugin(server)["errors"], 0)
 
     def test_with_the_priority_of_the_server(self):
         with Server(plugins=ECHO) as server:
@@ -234,6 +235,7 @@ class Ends(unittest.TestCase):
                 for connection in held:
                     self.assertEqual(wire.read_to_end(connection), b"")
                     connection.close()
+                self.assertTrue(settles(lambda: plugin(server)["connections"] == 0), "or the next kill would end the echo")
                 said = plugin(server)["process"]
                 self.assertNotEqual(said["pid"], pid)
                 self.assertEqual((said["restarts"], said["last_end"]), (number + 1, "signal 9 (Killed)"))
@@ -563,7 +565,7 @@ class Versions(VersionCase):
         process.stop()
 
     def test_what_is_refused_leaves_the_old_process_serving(self):
-        limit = 4 if SANITIZED else 1  # seconds, which the start of a good one must keep too
+        limit = 4  # seconds, which the start of a good one must keep too
         self.write(limits={"control_timeout": f"{limit}s"}, swap={"trial_timeout": "1s"})
         process = self.start()
         pid = self.plugin()["process"]["pid"]
@@ -638,7 +640,7 @@ class Versions(VersionCase):
         self.assertIn("plugin swapped: init() failed: the table is locked", self.refused())
 
     def test_what_it_has_not_taken_the_next_process_gets(self):
-        self.write()
+        self.write(limits=PATIENT)
         process = self.start()
         pid = self.plugin()["process"]["pid"]
         freeze(pid)

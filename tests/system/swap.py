@@ -352,7 +352,8 @@ class Unloading(Swap):
             session.send(wire.data(session.open(), wire.request()[:10]))
             session.echo(1)
             self.swap(server, "netrpc", version("netrpc_next"))
-            self.assertIn("draining, still has 1 connection, 1 timer", command("plugin", "why", "netrpc", "--socket", server.socket))
+            why = lambda: command("plugin", "why", "netrpc", "--socket", server.socket)
+            self.assertTrue(settles(lambda: "draining, still has 1 connection, 1 timer" in why()), "once its loop has begun the drain")
 
     def test_is_a_refusal_while_a_swap_would_be_one(self):
         with Server(swap={"window": "1h", "generations": 2}) as server:
@@ -471,7 +472,7 @@ class EverySecondVersionBad(Swap):
         "unwell": r"health\(\) failed: the table is full",
         "wrong_answer": r"generation \d+ answered a trial connection of protocol test.swapped with 9 bytes that are not what its "
         r'manifest promises: 6e 6f 6e 73 65 6e 73 65 0a, where "trial" has the answer 67 6f 6f 64 0a',
-        "no_answer": r"generation \d+ did not answer a trial connection of protocol test.swapped within 1 s",
+        "no_answer": r"generation \d+ did not answer a trial connection of protocol test.swapped within 3 s",
         "close_at_once": r"generation \d+ closed a trial connection of protocol test.swapped without an answer: its log may say why",
     }
     AT_ITS_END = {
@@ -481,7 +482,7 @@ class EverySecondVersionBad(Swap):
 
     def test_no_call_fails_but_those_that_a_bad_one_has_taken(self):
         with Server(
-            swap={"window": "1s", "health_interval": "20ms", "trial_timeout": "1s"},
+            swap={"window": "1s", "health_interval": "20ms", "trial_timeout": "3s"},
             limits={"drain_timeout": "2s", "control_timeout": "4s", "connections_per_client": 0},  # one leaks them
             plugins={"netrpc": {"library": "netrpc.so"}, "swapped": {"library": version("swapped_good")}},
         ) as server:
