@@ -56,6 +56,7 @@ std::optional<Address> parse_address(std::string_view text) {
 bool is_target(std::string_view text) {
   const auto colon = text.rfind(':');
   if (colon == text.npos || colon == 0) return false;
+  if (text.find('\0') != text.npos) return false; // getaddrinfo(3) would end the name there
   const auto port = parse_port(text.substr(colon + 1));
   if (!port || *port == 0) return false;
   return parse_address(text).has_value() || text.find_first_of(":[] ") == colon;

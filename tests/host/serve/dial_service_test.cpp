@@ -329,6 +329,13 @@ TEST_F(Dial, TakesNoAddressWithoutAPort) {
   EXPECT_EQ(dial(SY_DIAL_CLEAR, "127.0.0.1:65537"), SY_NOT_FOUND);
 }
 
+TEST_F(Dial, TakesNoNameThatWouldBeLookedUpInPart) {
+  const Peer peer;
+  const auto port = peer.address.substr(peer.address.rfind(':'));
+  EXPECT_EQ(
+      dial(SY_DIAL_CLEAR, std::string{"localhost"} + '\0' + ".example.com" + port), SY_NOT_FOUND);
+}
+
 TEST_F(Dial, TakesNoDomainForAServerName) {
   EXPECT_EQ(dial(SY_DIAL_TLS, "127.0.0.1:1", ".consul"), SY_INVALID);
   EXPECT_EQ(text, "the server name .consul begins with a dot");
