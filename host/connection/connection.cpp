@@ -438,12 +438,14 @@ void Connection::describe(sy_connection_info& info) const {
   info.peer_names = tls_ != nullptr ? text(tls_->peer_names()) : sy_string{};
   sockaddr_storage address{};
   socklen_t size = sizeof address;
-  if (::getpeername(self.socket(), reinterpret_cast<sockaddr*>(&address), &size) != 0) address = {};
-  format_address(address, info.remote);
-  address = {};
-  size = sizeof address;
   if (::getsockname(self.socket(), reinterpret_cast<sockaddr*>(&address), &size) != 0) address = {};
   format_address(address, info.local);
+  // getpeername(2) knows nobody who has reset it, although what they have sent can still be read.
+  // Linux's option does, and wants no more room than an address takes, as `size` is by now.
+  if (::getpeername(self.socket(), reinterpret_cast<sockaddr*>(&address), &size) != 0 &&
+      ::getsockopt(self.socket(), SOL_SOCKET, SO_PEERNAME, &address, &size) != 0)
+    address = {};
+  format_address(address, info.remote);
   if (credentials_ == nullptr) return;
   info.tls = 1;
   info.alpn = text(credentials_->alpn);

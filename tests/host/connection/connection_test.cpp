@@ -1,3 +1,5 @@
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <gtest/gtest.h>
 #include <sys/epoll.h>
 #include <tests/host/connection/loop_fixture.hpp>
@@ -5,6 +7,7 @@
 #include <array>
 #include <cerrno>
 #include <fcntl.h>
+#include <poll.h>
 #include <string>
 #include <vector>
 
@@ -160,6 +163,28 @@ TEST_F(ConnectionTest, SaysWhatTheProcessThatHasItsTlsSays) {
   EXPECT_EQ(std::string(info.peer_names.data, info.peer_names.size), "a\nb");
   EXPECT_STREQ(info.remote, "192.0.2.1:1");
   EXPECT_STREQ(info.local, "192.0.2.2:2");
+}
+
+TEST_F(ConnectionTest, NamesAPeerThatHasResetIt) {
+  using boost::asio::ip::tcp;
+  boost::asio::io_context context;
+  tcp::acceptor listening{context, {boost::asio::ip::address_v4::loopback(), 0}};
+  tcp::socket client{context};
+  client.connect(listening.local_endpoint());
+  const auto port = client.local_endpoint().port();
+  const int socket = listening.accept().release();
+  client.set_option(tcp::socket::linger{true, 0});
+  client.close();
+  pollfd reset{socket, 0, 0};
+  ASSERT_EQ(::poll(&reset, 1, -1), 1);
+
+  sy_connection_info info{};
+  run([&] {
+    auto* const gone = *Connection::open(fixture.owner(), socket, {});
+    gone->describe(info);
+    gone->close(CloseReason::PeerGone);
+  });
+  EXPECT_EQ(info.remote, "127.0.0.1:" + std::to_string(port));
 }
 
 TEST_F(ConnectionTest, TellsItsOwnerOfEachEndByNumber) {
