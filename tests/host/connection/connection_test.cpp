@@ -363,6 +363,21 @@ TEST_F(ConnectionTest, IsKnownByItsHangUpOnceDetached) {
   EXPECT_EQ(fixture.owner().counters().open(), 0U);
 }
 
+// As ABI.md advises it for one that was adopted again.
+TEST_F(ConnectionTest, EndsWhileItsPeerStaysOnceItIsDetachedAgain) {
+  run([&] {
+    sy_descriptor descriptor{};
+    ASSERT_EQ(connection->detach(descriptor), SY_OK);
+    auto* const adopted = *Connection::open(fixture.owner(), descriptor.descriptor, {});
+    ASSERT_EQ(adopted->detach(descriptor), SY_OK);
+    ::shutdown(descriptor.descriptor, SHUT_RDWR);
+    ::close(descriptor.descriptor);
+  });
+  while (fixture.closed(CloseReason::HungUp) < 2)
+    run([] {});
+  EXPECT_EQ(run([&] { return fixture.owner().counters().open(); }), 0U);
+}
+
 TEST_F(ConnectionTest, GoesOnAfterItsDescriptorWasNotTaken) {
   ASSERT_EQ(::write(peer, "x", 1), 1);
   run([&] {
