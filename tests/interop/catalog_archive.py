@@ -204,6 +204,26 @@ class Archives(Clustered):
         self.assertIn(b"half of what is free", ask(member.at, with_records(archive, bytes(40 << 20)), Op=RESTORE)[0]["Error"])
         self.assertEqual(ask(member.at, archive, Op=RESTORE)[0]["Error"], b"")
 
+    def test_one_brings_back_a_lone_server_that_has_lost_the_end_of_its_log(self):
+        (member,) = self.cluster(1)
+        until(lambda: put(member.at, "before", b"1"), "a leader")
+        command("cluster", "snapshot", "--socket", member.server.socket)
+        for _ in range(3):  # more than an election would put in their place
+            self.assertTrue(put(member.at, "after", b"2"))
+        member.server.stop()
+        log, state = (pathlib.Path(member.plugins[name]["config"]["data_dir"]) for name in ("raft", "catalog"))
+        for file in *log.glob("*.log"), *log.glob("begun-*"):
+            file.unlink()
+        member.start()
+        member.server.wait_for_line("its only copy: save a stale backup, .* and start it again")
+        _, archive = ask(member.at, AllowStale=True)
+        member.server.stop()
+        for directory in log, state:
+            directory.rename(f"{directory}-aside")
+        member.start()
+        until(lambda: ask(member.at, archive, Op=RESTORE)[0]["Error"] == b"", "a leader that takes it")
+        self.assertEqual(held(member), {"before": b"1", "after": b"2"})
+
     def test_the_file_of_another_plugin_is_called_so(self):
         (member,) = self.cluster(1)
         said = command("plugin", "swap", "raft", PLUGINS / "catalog.so", "--socket", member.server.socket, expected=1)

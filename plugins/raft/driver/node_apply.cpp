@@ -194,8 +194,9 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
                     : ", which has been replaced, or was once beyond the end of the log (" +
                           foreign.name() + " says so)") +
         ": this is not the log it was made from. Where no other server has the state, this may be "
-        "its only copy: keep it. Else stop the server, empty the state machine's directory as well "
-        "(data_dir of the catalog), and start it again");
+        "its only copy: save a stale backup, move its directory and raft's aside, start with "
+        "bootstrap = true, and restore it. Else stop the server, empty the state machine's "
+        "directory (the catalog's data_dir), and start it again");
     return false;
   }
   leadership_ = leader_;
