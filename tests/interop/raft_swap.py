@@ -253,6 +253,12 @@ class Swap(unittest.TestCase):
         command("reload", "--socket", node.server.socket)
         node.server.wait_for_line(f"the cluster knows this server at {node.address}, but .* 127.0.0.1:1")
 
+    def test_so_is_a_name(self):
+        node = Ours("s1", self.directory).start(bootstrap=True)
+        node.stop()
+        self.addCleanup(node.start(node="alpha").kill)
+        node.server.wait_for_line(f"no member: the cluster knows {node.address} as s1, and node is alpha")
+
     def test_so_are_founders_that_come_too_late(self):
         node = Ours("s1", self.directory).start(bootstrap=True)
         node.stop()

@@ -130,13 +130,30 @@ void Node::begin(Stored stored, const std::function<void()>& prepare) {
 /// Not a refusal: a server that moves is first started at its new address.
 void Node::warn_of_address() const {
   const auto& own = settings_.core;
-  const auto* known = core_->configurations().latest().find(own.id);
-  if (known == nullptr || known->address == own.address) return;
+  const auto& members = core_->configurations().latest();
+  const auto* known = members.find(own.id);
+  if (known == nullptr) return warn_of_name(members);
+  if (known->address == own.address) return;
   host_.log(
       SY_LOG_WARN,
       "the cluster knows this server at " + known->address + ", but while it leads it names " +
           own.address + ": correct address, or \"switchyard cluster add " + own.id + ' ' +
           own.address + (known->voter() ? "" : " --nonvoter") + " --yes\"");
+}
+
+/// Nor is this: a server that was emptied may come under a new name before the old one is removed.
+void Node::warn_of_name(const raftwire::Configuration& members) const {
+  const auto& own = settings_.core;
+  const auto there = std::ranges::find(members.servers, own.address, &raftwire::Server::address);
+  if (there == members.servers.end()) return;
+  const std::string or_else = members.servers.size() == 1
+                                  ? ", or \"switchyard cluster recover\""
+                                  : "; if it was emptied since, \"switchyard cluster remove " +
+                                        there->id + "\", empty it again and add it";
+  host_.log(
+      SY_LOG_WARN,
+      "this server is no member: the cluster knows " + own.address + " as " + there->id +
+          ", and node is " + own.id + ". If it was only renamed, put the name back" + or_else);
 }
 
 void Node::work() {

@@ -296,6 +296,7 @@ private:
   [[nodiscard]] Stored open_directory() const;
   void begin(Stored stored, const std::function<void()>& prepare);
   void warn_of_address() const;
+  void warn_of_name(const raftwire::Configuration& members) const;
   void work();
   void forget_machine_error();
   void begin_again();
