@@ -254,8 +254,8 @@ std::vector<std::string> Server::judge(
   if (dials_tls(next) && !dials_tls(config_)) {
     warnings.emplace_back(
         "tls.verify_outgoing holds for new connections; those that are open stay in clear until "
-        "the plugin that has dialled them is swapped (\"switchyard plugin swap NAME\": netrpc, "
-        "raft), and an isolated plugin dials in clear until it is");
+        "the plugin that has dialled them is swapped (\"switchyard plugin swap NAME\": raft, "
+        "then netrpc), and an isolated plugin dials in clear until it is");
     if (!verifies(next))
       warnings.emplace_back(
           "without tls.verify_incoming no server is asked for its certificate, and raft refuses "
