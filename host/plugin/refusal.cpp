@@ -286,7 +286,9 @@ constexpr std::array kSentences{
         "hands over in no format that version {} reads (it writes {}): swap to a version between "
         "them first"},
     Sentence{
-        PauseTooLong, "the hand-over had taken {} when it was taken back, and swap.pause is {}"},
+        PauseTooLong,
+        "the hand-over had taken {} when it was taken back, and swap.pause is {}: if clients may "
+        "wait for so long, raise that, reload, and try again"},
     Sentence{NotGoneOn, "generation {} cannot go on, either: {}{}; before that: {}"},
     Sentence{LoopStuck, "cannot begin to serve: {}"},
     Sentence{SwapStuckLoop, "is not swapped, for {}; unless that goes on, restart the server"},
