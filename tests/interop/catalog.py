@@ -575,8 +575,7 @@ class Catalog(Clustered):
             return self.ask(member, "Status.RaftStats", {})["LastContact"]
 
         self.assertEqual((stale(leader)["LastContact"], stats(leader)), (0, b"0"))
-        until(lambda: stale(follower)["KnownLeader"], "the follower knows the leader")
-        self.assertGreater(stale(follower)["LastContact"], 0)
+        until(lambda: (said := stale(follower))["KnownLeader"] and said["LastContact"] > 0, "the follower answers by itself")
         self.assertRegex(stats(follower).decode(), r"^[0-9.]+[nµm]?s$")
         for member in leader, third:
             member.server.kill()

@@ -142,6 +142,7 @@ class Archives(Clustered):
         members = self.cluster(3)
         until(lambda: put(members[0].at, "a/key", VALUE), "a leader")
         _, archive = ask(members[0].at)
+        until(lambda: all(ask(each.at, AllowStale=True)[1] for each in members), "each has a state to give")
         for member in members:  # two of them ask the leader
             until(lambda member=member: put(member.at, "another", b"2"), "a write")
             until(lambda: all("another" in held(each) for each in members), "none is only behind")

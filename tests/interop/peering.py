@@ -309,7 +309,7 @@ class Tls(Peered):
         here.export("there", "web")
         here.register()
         self.becomes({"web1": ["passing"]}, there)
-        roots = here.ask("TrustBundleRead", Name="there").Bundle.RootPEMs
+        roots = until(lambda: here.ask("TrustBundleRead", Name="there").Bundle.RootPEMs, "they have come the other way")
         self.assertEqual(len(roots), 1)
         (bundle,) = here.ask("TrustBundleListByService", ServiceName="web").Bundles
         self.assertEqual(bundle.RootPEMs, roots)

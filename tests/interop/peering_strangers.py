@@ -389,7 +389,7 @@ class Followers(Peered):
         leader, opening = self.opening(here)
         (follower,) = (each.server for each in here.members if each is not leader)
         file = leader.server.file
-        follower.signal(signal.SIGSTOP)
+        freeze(follower.pid)
         try:
             file.write_text(file.read_text().replace("tls = false }", "tls = true }"))  # of the plugin, not of the listener
             command("reload", "--socket", leader.server.socket)
