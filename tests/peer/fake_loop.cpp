@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 #include <sys/eventfd.h>
+#include <sys/socket.h>
 #include <tests/peer/fake_connection.hpp>
 #include <tests/peer/fake_host.hpp>
 #include <tests/peer/fake_loop.hpp>
