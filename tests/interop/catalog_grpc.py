@@ -21,7 +21,7 @@ from callers import Callers
 from consul import free_ports
 from grpc_calls import tagged, text
 from grpc_messages import messages
-from process import Process
+from process import Process, held
 from server import BINARY, Server, command
 from speaker import Inside, Speaker, pack
 
@@ -146,16 +146,17 @@ class Services(unittest.TestCase):
         self.assertEqual(refused.exception.code(), grpc.StatusCode.RESOURCE_EXHAUSTED)
 
     def test_names_keep_no_other_read_waiting(self):
-        self.write("Txn.Apply", Ops=[{"Node": {"Verb": "set", "Node": {"Node": f"n{at}", "Address": "10.0.0.1"}}} for at in range(500)])
-        self.write("Txn.Apply", Ops=[{"Service": {"Verb": "set", "Node": f"n{at}", "Service": {"ID": "web", "Service": "web"}}} for at in range(500)])
+        self.register()
         asked = message("hashicorp.consul.dns.QueryRequest")(msg=dns_query.query(7, "web.service.consul", dns_query.A), protocol=2)
         query = self.external.unary_unary("/hashicorp.consul.dns.DNSService/Query")
-        flood = [query.future(asked.SerializeToString()) for _ in range(1000)]
-        flood[9].result(STEP)
-        self.write("Health.ServiceNodes", ServiceName="db")
-        self.assertLess(sum(each.done() for each in flood), 500)
-        for each in flood:
-            each.cancel()
+        features = self.external.unary_unary("/hashicorp.consul.dataplane.DataplaneService/GetSupportedDataplaneFeatures")
+        features(b"", timeout=STEP)  # calls that wait for a connection are sent in no order
+        with held(self.server.pid, "catalog-dns"):
+            flood = [query.future(asked.SerializeToString(), timeout=STEP) for _ in range(1000)]
+            features(b"", timeout=STEP)  # behind them on their connection: they have come
+            self.write("Health.ServiceNodes", ServiceName="db")
+            self.assertEqual(sum(each.done() for each in flood), 0)
+        self.assertEqual({each.code() for each in flood}, {grpc.StatusCode.OK})
 
     def test_no_name_fails_in_a_swap(self):
         self.register()

@@ -2,7 +2,6 @@
 """`isolation = "process"`: a plugin in a process of its own serves as it does in the server's, and its end costs its own connections only."""
 
 import contextlib
-import ctypes
 import json
 import os
 import pathlib
@@ -17,7 +16,7 @@ import unittest
 import wire
 from callers import Callers, pings
 from certificates import SERVER_NAMES, Authority, client_context
-from process import Process, freeze, settles
+from process import Process, freeze, settles, trace
 from server import BINARY, PLUGINS, SANITIZED, SOAK, Server, command, configuration
 from swap import VERSIONS
 from versions import SWAPPED, VersionCase
@@ -29,7 +28,6 @@ KILLS = 3  # the wait before a restart doubles each time
 SWAPS = 100 if SOAK else 5 if SANITIZED else 10
 ECHO = {"echo": {"library": "echo.so", "isolation": "process"}}
 PATIENT = {"restart_wait": "60s"}  # limits with which a connection waits for an instrumented process, too
-PTRACE_SEIZE = 0x4206
 PIECE = 100_000
 LARGE = os.urandom(3 << 20)
 
@@ -359,8 +357,7 @@ class Ends(unittest.TestCase):
     def test_one_that_a_debugger_holds_is_not_waited_for(self):
         with Server(plugins=ECHO, limits=PATIENT) as server:
             pid = process_of(server)
-            if ctypes.CDLL(None).ptrace(PTRACE_SEIZE, pid, None, None) != 0:
-                self.skipTest("no process may be traced here")
+            trace(pid)
             os.kill(pid, signal.SIGKILL)
             try:
                 self.assertTrue(settles(lambda: process_of(server) not in (0, pid)))

@@ -1,6 +1,7 @@
 """A server as a child process: its log, what it costs (/proc), and its end."""
 
 import contextlib
+import ctypes
 import fcntl
 import os
 import pathlib
@@ -11,8 +12,10 @@ import subprocess
 import termios
 import threading
 import time
+import unittest
 
 START = 60.0  # seconds until a server, even an instrumented one, has said what is waited for
+PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 TICK = os.sysconf("SC_CLK_TCK")
 SANITIZER_REPORT = re.compile(r"(ERROR|WARNING): (Address|Thread|Leak|UndefinedBehavior)Sanitizer|runtime error:")
 
@@ -143,6 +146,26 @@ def freeze(pid):
             return thread.joinpath("stat").read_text().rsplit(")", 1)[1].split()[0] != "T"
 
     assert settles(lambda: not any(map(runs, pathlib.Path(f"/proc/{pid}/task").iterdir())))
+
+
+def trace(thread):
+    """Attaches to a thread as a debugger does, without stopping it. Skips the test where that is forbidden."""
+    if ctypes.CDLL(None).ptrace(PTRACE_SEIZE, thread, None, None) != 0:
+        raise unittest.SkipTest("no process may be traced here")
+
+
+@contextlib.contextmanager
+def held(pid, name):
+    """Keeps the one thread of that name from running, while the others go on. It should be idle: it keeps its locks."""
+    [thread] = [int(task.name) for task in pathlib.Path(f"/proc/{pid}/task").iterdir() if task.joinpath("comm").read_text().strip() == name]
+    trace(thread)
+    ptrace = ctypes.CDLL(None).ptrace
+    ptrace(PTRACE_INTERRUPT, thread, None, None)
+    os.waitpid(thread, 0)
+    try:
+        yield
+    finally:
+        ptrace(PTRACE_DETACH, thread, None, None)
 
 
 def settles(reached, limit=START):
