@@ -160,9 +160,9 @@ def held(pid, name):
     [thread] = [int(task.name) for task in pathlib.Path(f"/proc/{pid}/task").iterdir() if task.joinpath("comm").read_text().strip() == name]
     trace(thread)
     ptrace = ctypes.CDLL(None).ptrace
-    ptrace(PTRACE_INTERRUPT, thread, None, None)
-    os.waitpid(thread, 0)
     try:
+        assert ptrace(PTRACE_INTERRUPT, thread, None, None) == 0, f"{name} cannot be stopped"
+        assert settles(lambda: os.waitpid(thread, os.WNOHANG)[0] == thread), f"{name} does not stop"
         yield
     finally:
         ptrace(PTRACE_DETACH, thread, None, None)
