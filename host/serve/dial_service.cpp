@@ -116,6 +116,17 @@ struct Dial : std::enable_shared_from_this<Dial> {
 
 namespace {
 
+/// Where nobody listens on a port of this machine, the kernel may choose just that one to connect
+/// from, and the socket answers its own SYN. Source: RFC 9293, 3.5, simultaneous open.
+bool is_its_own_peer(int socket) {
+  net::ip::tcp::endpoint own;
+  net::ip::tcp::endpoint peer;
+  auto own_size = static_cast<socklen_t>(own.capacity());
+  auto peer_size = own_size;
+  return ::getsockname(socket, own.data(), &own_size) == 0 &&
+         ::getpeername(socket, peer.data(), &peer_size) == 0 && own == peer;
+}
+
 /// One attempt to connect, which ends at `until`; on SY_OK `dial.connection` is there.
 net::awaitable<sy_status>
 connect(Dial& dial, const net::ip::tcp::endpoint& endpoint, Timer::time_point until) {
@@ -140,7 +151,12 @@ connect(Dial& dial, const net::ip::tcp::endpoint& endpoint, Timer::time_point un
     dial.attempt.expires_at(Timer::time_point::max());
     socklen_t size = sizeof error;
     if (status == SY_OK) ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
-    if (status == SY_OK && error == 0) co_return SY_OK;
+    if (status == SY_OK && error == 0) {
+      if (!is_its_own_peer(socket)) co_return SY_OK;
+      error = ECONNREFUSED;
+      constexpr linger kReset{1, 0}; // TIME-WAIT would keep the port from the peer
+      ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &kReset, sizeof kReset);
+    }
     dial.connection = nullptr;
     connection.close(CloseReason::PeerGone);
     if (status != SY_OK) co_return dial.fail(SY_TIMED_OUT, "no answer from " + dial.address);

@@ -1,15 +1,22 @@
 #include <host/listen/endpoint.hpp>
 #include <host/log/log.hpp>
+#include <host/plugin/file_descriptor.hpp>
 #include <host/serve/dial_service.hpp>
 #include <host/serve/server.hpp>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <net/if.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <tests/host/serve/plugin_fixture.hpp>
 #include <tests/host/tls/certificates.hpp>
 
 #include <algorithm>
+#include <cstring>
+#include <fstream>
+#include <future>
+#include <sched.h>
 #include <string>
 #include <unistd.h>
 #include <vector>
@@ -191,6 +198,29 @@ TEST_F(Dial, SaysWhoRefusedIt) {
   peer.close();
   EXPECT_EQ(dial(SY_DIAL_CLEAR, peer.address), SY_REFUSED);
   EXPECT_EQ(text, "cannot connect to " + peer.address + ": Connection refused");
+}
+
+/// Gives this thread, and those that it starts, a loopback of their own, on which every connection
+/// comes from port 40000.
+bool have_one_ephemeral_port() {
+  if (::unshare(CLONE_NEWNET) != 0) return false;
+  const FileDescriptor any{::socket(AF_INET, SOCK_DGRAM, 0)};
+  ifreq loopback{};
+  std::strcpy(loopback.ifr_name, "lo");
+  loopback.ifr_flags = IFF_UP;
+  return ::ioctl(any.get(), SIOCSIFFLAGS, &loopback) == 0 &&
+         std::ofstream{"/proc/sys/net/ipv4/ip_local_port_range"} << "40000 40000" << std::flush;
+}
+
+TEST_F(Dial, DoesNotTakeItselfForThePeerNorKeepThePeersPort) {
+  const auto apart = [&] {
+    if (!have_one_ephemeral_port()) return false;
+    EXPECT_EQ(dial(SY_DIAL_CLEAR, "127.0.0.1:40000"), SY_REFUSED);
+    EXPECT_EQ(text, "cannot connect to 127.0.0.1:40000: Connection refused");
+    EXPECT_EQ(Peer{}.address, "127.0.0.1:40000");
+    return true;
+  };
+  if (!std::async(std::launch::async, apart).get()) GTEST_SKIP() << "only root can make a network";
 }
 
 TEST_F(Dial, ResolvesANameAndTriesEveryAddress) {
