@@ -66,12 +66,18 @@ std::string peers_text(const json::object& answer) {
   const auto* leader = answer.if_contains("leader");
   const auto leaderless =
       leader != nullptr && leader->is_object() && text(leader->get_object(), "address").empty();
+  const auto is_other_voter = [&](const Member& member) {
+    return member.voter && member.id != text(answer, "id");
+  };
   if (members.empty()) {
     shown += "this server is in no cluster yet: \"switchyard cluster bootstrap\" begins one here, "
              "\"cluster add\" at the leader of another takes it in\n";
   } else if (leaderless && !member_in(answer, text(answer, "id"))) {
     shown += "this server is no member: it has been removed, or is still being added. Ask one of "
              "those above\n";
+  } else if (leaderless && std::ranges::none_of(members, is_other_voter)) {
+    shown += "no leader yet: this server is the only voter, and elects itself unless its disk has "
+             "failed (\"switchyard status\")\n";
   } else if (leaderless) {
     shown +=
         "no leader is known: a majority of the servers has to run and to reach each other "

@@ -139,7 +139,9 @@ class ClusterCommand(unittest.TestCase):
             self.assertIn(f"follows {one.address}", self.on(two, "recover", "--yes", expected=1))
             one.kill()
             until(lambda: not self.peers(two)["leader"]["address"], "no leader")
+            self.assertIn("cluster recover", self.on(two, "peers"))
             self.on(two, "recover", "--yes")
+            self.assertNotIn("cluster recover", self.on(two, "peers"))  # also before it is elected
             until(two.leads, "leads alone")
             self.assertEqual(two.ask("get kept"), "1")
             self.assertEqual([server["id"] for server in self.peers(two)["servers"]], ["s2"])
