@@ -149,9 +149,9 @@ def freeze(pid):
 
 
 def trace(thread):
-    """Attaches to a thread as a debugger does, without stopping it. Skips the test where that is forbidden."""
+    """Attaches to a thread as a debugger does, without stopping it. Where that is forbidden the test is skipped, or fails if CI is set."""
     if ctypes.CDLL(None).ptrace(PTRACE_SEIZE, thread, None, None) != 0:
-        raise unittest.SkipTest("no process may be traced here")
+        raise (AssertionError if os.environ.get("CI") else unittest.SkipTest)("no process may be traced here")
 
 
 @contextlib.contextmanager
