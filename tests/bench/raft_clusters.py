@@ -27,7 +27,7 @@ class Loaded(Cluster):
         theirs = ["-snapshot-threshold", NEVER, "-log", "OFF"] + ([] if on_disk else ["-store", "inmem", "-snapshots", "inmem"])
         if tls:
             theirs += ["-tls-byte", "-tls-cert", tls["certificate"], "-tls-key", tls["key"], "-tls-ca", tls["ca"], "-tls-name", "server.dc1.consul"]
-        ours = {"tls": tls, "load": True, "snapshot_threshold": NEVER, "segment_bytes": 64 << 20}
+        ours = {"tls": tls, "load": True, "snapshot_threshold": NEVER, "snapshot_bytes": 1 << 40, "segment_bytes": 64 << 20}
         super().__init__(self.scratch.name, kinds, ours, theirs)
         try:
             self.lead(self.nodes[0])

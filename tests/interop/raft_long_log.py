@@ -14,8 +14,8 @@ SIZE, CALLERS = 256, 256
 RECORD = 40 + SIZE  # bytes of an entry in a file (plugins/raft/log/record.hpp)
 INDEX = 12  # bytes of an entry in memory (plugins/raft/log/log.hpp)
 READING = 8 << 20  # bytes of what is being read and applied, and of what the allocator keeps
-NEVER = 1_000_000_000  # entries until a snapshot is taken
-SETTINGS = {"load": True, "snapshot_threshold": NEVER}
+NEVER = 1 << 40  # entries or bytes until a snapshot is taken
+SETTINGS = {"load": True, "snapshot_threshold": NEVER, "snapshot_bytes": NEVER}
 
 
 def restart(directory, entries):

@@ -2,6 +2,7 @@
 """Versions of raft and of the plugin whose state machine it has, swapped under load in a cluster of ours: what was
 acknowledged is there, once, on every server."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -126,6 +127,25 @@ class Swap(unittest.TestCase):
                 self.assertGreater(int(cluster.leader().state()["term"]), term)
             print(f"nobody took over: pause {answer['pause_us'] / 1000:.0f} ms", flush=True)
             self.check(cluster, load)
+
+    def test_after_large_commands(self):
+        """The next version reads the whole log, which by the count of its entries would have gigabytes."""
+        size = 500 << 10
+        count, allowed = (5500, 128 << 20) if SOAK and not SANITIZED else (60, 4 << 20)
+        with self.cluster(1, load=True, snapshot_bytes=allowed) as cluster:
+            node = cluster.leader()
+            self.assertRegex(node.load(f"fill {count} 1 {size}"), "^ok.* errors=0 ")
+
+            def is_cut():
+                cluster.write("set a 1")  # a snapshot that fell due during the last one waits for a command
+                with contextlib.suppress(FileNotFoundError):
+                    return sum(file.stat().st_size for file in (self.directory / node.name).glob("*.log")) < 3 * allowed
+
+            until(is_cut, "the log is cut")
+            before = node.sum()
+            answer = self.swap(node, "raft", self.version("raft"))
+            print(f"after {count * size >> 20} MiB of commands: pause {answer['pause_us'] / 1000:.0f} ms", flush=True)
+            self.assertEqual(node.sum(), before)
 
     def test_between_snapshots(self):
         """Servers in turn, while each takes a snapshot every few entries and cuts its log."""

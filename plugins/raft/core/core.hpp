@@ -85,8 +85,9 @@ public:
   /// acknowledges nothing and refuses every call. There is no way back but a restart.
   void persist_failed(Time now);
 
-  /// A snapshot of our own, of what snapshot_point() said, is durable: the log may be cut.
-  void snapshot_saved(const SnapshotMeta& meta, Time now);
+  /// A snapshot of our own, of what snapshot_point() said, is durable: the log is cut up to it, but
+  /// for its last `trailing` entries.
+  void snapshot_saved(const SnapshotMeta& meta, std::uint64_t trailing, Time now);
 
   // Calls of the application. Each ends with a CallDone, maybe at once.
 

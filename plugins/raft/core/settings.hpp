@@ -39,8 +39,6 @@ struct Settings {
   std::uint32_t pipeline_max = 128;        ///< AppendEntries sent ahead to one server
   std::uint32_t calls_max = 65536;         ///< waiting for the cluster at once
 
-  std::uint64_t trailing_entries = 10240; ///< kept in the log behind a snapshot
-
   /// Ask whether an election could be won before beginning it. Only with the new header.
   bool pre_vote = true;
 

@@ -115,12 +115,11 @@ std::optional<SnapshotMeta> Core::snapshot_point(std::uint64_t applied) const {
       applied, log_.term(applied).value(), committed.configuration, committed.index};
 }
 
-void Core::snapshot_saved(const SnapshotMeta& meta, Time now) {
+void Core::snapshot_saved(const SnapshotMeta& meta, std::uint64_t trailing, Time now) {
   now_ = now;
   if (meta.index <= snapshot_.index) return;
   snapshot_ = meta;
-  const auto trailing = std::min(settings_.trailing_entries, log_.last_index());
-  const auto cut = std::min(meta.index, log_.last_index() - trailing);
+  const auto cut = std::min(meta.index, log_.last_index() - std::min(trailing, log_.last_index()));
   if (cut <= log_.base_index()) return;
   log_.compact(cut);
   actions_.push_back(Compact{cut});

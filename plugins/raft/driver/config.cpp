@@ -73,7 +73,8 @@ void read_sizes(settings::Table& table, Config& config) {
   table.read("segment_bytes", node.log.segment_bytes, 65536, 1 << 30);
   table.read("recent_bytes", node.log.recent_bytes, 0, 1 << 30);
   table.read("snapshot_threshold", node.snapshot_threshold, 1, std::int64_t{1} << 40);
-  table.read("trailing_entries", node.core.trailing_entries, 0, std::int64_t{1} << 40);
+  table.read("snapshot_bytes", node.snapshot_bytes, 65536, std::int64_t{1} << 40);
+  table.read("trailing_entries", node.trailing_entries, 0, std::int64_t{1} << 40);
   const auto sent = std::max(node.entry_bytes_max, node.core.batch_bytes_max) + kRequestMargin;
   if (received < sent) {
     table.refuse(

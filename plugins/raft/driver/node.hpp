@@ -23,7 +23,9 @@ struct NodeSettings {
   Settings core;
   LogSettings log;
   std::string data_dir;
-  std::uint64_t snapshot_threshold = 16384; ///< entries after which a snapshot is taken
+  std::uint64_t snapshot_threshold = 16384;  ///< entries after which a snapshot is taken
+  std::uint64_t trailing_entries = 10240;    ///< kept in the log behind a snapshot
+  std::uint64_t snapshot_bytes = 128U << 20; ///< bounds both: see log_allowance()
   std::uint64_t entry_bytes_max = 64U << 20;
   std::chrono::nanoseconds write_limit = std::chrono::seconds{10}; ///< then the disk stands still
   /// How long quiet() waits for the disk and for the state machine; the host waits for 10 s.
@@ -341,6 +343,8 @@ private:
   void tell_callers(const Effects& effects) const;
   void tell_ended(const Effects& effects, std::unique_lock<std::mutex>& lock);
   void restore_received(std::unique_lock<std::mutex>& lock);
+  [[nodiscard]] std::uint64_t log_allowance() const;
+  [[nodiscard]] bool log_calls_for_snapshot() const;
   void maybe_take_snapshot(std::unique_lock<std::mutex>& lock);
   void refuse_snapshot_calls(std::unique_lock<std::mutex>& lock);
   static constexpr const char* kSnapshotUnreadable =
@@ -427,6 +431,7 @@ private:
   bool mend_untried_ = false;              ///< no snapshot has been begun for that
   bool taking_snapshot_ = false;
   std::uint64_t snapshot_tried_ = 0;    ///< not again before so many more are applied
+  std::uint64_t applied_bytes_ = 0;     ///< of the log, since that or the latest snapshot
   std::vector<CallId> snapshot_calls_;  ///< that wait for a capture
   std::vector<CallId> captured_for_;    ///< that wait for the snapshot which is being written
   std::optional<Captured> unannounced_; ///< durable, but the state machine is not so far

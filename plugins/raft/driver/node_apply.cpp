@@ -201,6 +201,7 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   }
   leadership_ = leader_;
   applied_ = *at;
+  applied_bytes_ = log_->bytes((snapshot_ ? snapshot_->meta().index : 0) + 1, applied_);
   machine_placed_ = true;
   overwritten_ = UINT64_MAX;
   Effects effects;
@@ -299,6 +300,7 @@ void Node::machine_has(std::optional<std::uint64_t> applied, std::uint64_t resto
   // Also where that is less than before: after a restart a persistent one is ahead of what is known
   // to be committed, and a leader's snapshot may take it back.
   applied_ = applied.value_or(restored);
+  applied_bytes_ = 0;
 }
 
 void Node::apply_some(std::unique_lock<std::mutex>& lock) {
@@ -359,6 +361,7 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
       }
     }
     applied_ += reads.size();
+    applied_bytes_ += log_->bytes(first, applied_);
     calls_.passed(applied_, effects.finished);
   } else if (status == SY_OK) { // replaced meanwhile: its results hold, the next one begins where
                                 // it says
@@ -428,17 +431,30 @@ void Node::restore_received(std::unique_lock<std::mutex>& lock) {
   lock.lock();
 }
 
+/// Bytes of the log after which a snapshot is taken, and that are kept behind one. No less than the
+/// latest has: to write snapshots then costs no more than the log does, and to send what is kept no
+/// more than a snapshot. Source: Ongaro, "Consensus: Bridging Theory and Practice", 5.1.2.
+std::uint64_t Node::log_allowance() const {
+  return std::max(settings_.snapshot_bytes, snapshot_ ? snapshot_->size() : 0);
+}
+
+bool Node::log_calls_for_snapshot() const {
+  const auto last = std::max(snapshot_ ? snapshot_->meta().index : 0, snapshot_tried_);
+  // Twice as far each time, or durable() of a slow state machine would never reach the latest.
+  const auto doublings = std::min(overtaken_, kDoublingsMax);
+  return applied_ >= last + (settings_.snapshot_threshold << doublings) ||
+         applied_bytes_ >> doublings >= log_allowance();
+}
+
 void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   const bool asked = !snapshot_calls_.empty();
   // The core may not know yet of the latest.
   const auto have = snapshot_ ? snapshot_->meta().index : 0;
-  // Twice as far each time, or durable() of a slow state machine would never reach the latest.
-  const auto distance = settings_.snapshot_threshold << std::min(overtaken_, kDoublingsMax);
   // One that has failed may have part of a batch in its state, behind applied_.
   if (taking_snapshot_ || restored_ != 0 || !machine_usable() || !machine_placed_) return;
   if (can_mend_snapshot()) {
     mend_untried_ = false;
-  } else if (!asked && applied_ < std::max(have, snapshot_tried_) + distance) {
+  } else if (!asked && !log_calls_for_snapshot()) {
     return;
   }
 
@@ -470,6 +486,7 @@ void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   taking_snapshot_ = true;
   captured_for_ = std::exchange(snapshot_calls_, {});
   snapshot_tried_ = applied_;
+  applied_bytes_ = 0;
   lock.unlock();
   std::string error;
   const Captured captured{*point, machine->applied().value_or(point->index)};
@@ -568,7 +585,8 @@ void Node::announce_saved() {
   if (behind && !(known_snapshot_ && unreadable_ == known_snapshot_->meta())) return;
   overtaken_ = 0;
   close_later(std::exchange(known_snapshot_, snapshot_));
-  core_->snapshot_saved(std::exchange(unannounced_, {})->meta, now());
+  const auto trailing = log_->fitting_at_end(settings_.trailing_entries, log_allowance());
+  core_->snapshot_saved(std::exchange(unannounced_, {})->meta, trailing, now());
 }
 
 } // namespace switchyard::raft

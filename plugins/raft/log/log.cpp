@@ -187,4 +187,20 @@ std::uint32_t Log::fitting(std::uint64_t first, std::uint32_t count, std::uint64
   return count;
 }
 
+std::uint64_t Log::fitting_at_end(std::uint64_t count, std::uint64_t bytes) const {
+  std::uint64_t fit = 0;
+  for (auto at = locations_.rbegin(); at != locations_.rend() && fit < count; ++at, ++fit) {
+    if (at->size > bytes) break;
+    bytes -= at->size;
+  }
+  return fit;
+}
+
+std::uint64_t Log::bytes(std::uint64_t first, std::uint64_t last) const {
+  std::uint64_t total = 0;
+  for (auto index = std::max(first, first_index_); index <= std::min(last, last_index()); ++index)
+    total += locations_[index - first_index_].size;
+  return total;
+}
+
 } // namespace switchyard::raft

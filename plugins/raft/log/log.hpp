@@ -140,6 +140,12 @@ public:
   [[nodiscard]] std::uint32_t
   fitting(std::uint64_t first, std::uint32_t count, std::uint64_t bytes) const override;
 
+  /// How many of the last `count` entries, counted from the end, take no more than `bytes`.
+  [[nodiscard]] std::uint64_t fitting_at_end(std::uint64_t count, std::uint64_t bytes) const;
+
+  /// What those entries from `first` to `last` that are in the log take on the disk.
+  [[nodiscard]] std::uint64_t bytes(std::uint64_t first, std::uint64_t last) const;
+
 private:
   struct Location {
     std::uint32_t segment;

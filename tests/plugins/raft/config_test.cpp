@@ -57,6 +57,7 @@ TEST(RaftConfig, SaysWhatItDoesNotTake) {
       {R"({"node":"s","heartbeat_timeout":"2s"})", "config.election_timeout: must be at least"},
       {R"({"node":"s","lease_timeout":"2s"})", "config.lease_timeout: must be at most"},
       {R"({"node":"s","max_append_entries":0})", "config.max_append_entries: must be a number"},
+      {R"({"node":"s","snapshot_bytes":0})", "config.snapshot_bytes: must be a number"},
       {R"({"node":"s","max_request_bytes":1048576})", "config.max_request_bytes: must be at least"},
       {R"({"node":"s","pre_vote":1})", "config.pre_vote: must be true or false"},
       {R"({"node":"s","bootstrap":"yes"})", "config.bootstrap: must be true, or a list"},

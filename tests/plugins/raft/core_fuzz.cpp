@@ -39,7 +39,6 @@ Settings settings() {
   Settings settings;
   settings.id = "s1";
   settings.address = "s1:1";
-  settings.trailing_entries = 4;
   settings.entries_max = 4;
   settings.pipeline_max = 3;
   settings.calls_max = 4;
@@ -310,7 +309,7 @@ private:
   }
 
   void save_snapshot() {
-    if (const auto point = core_.snapshot_point(applied_)) core_.snapshot_saved(*point, now_);
+    if (const auto point = core_.snapshot_point(applied_)) core_.snapshot_saved(*point, 4, now_);
   }
 
   void call() {

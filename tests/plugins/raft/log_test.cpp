@@ -82,6 +82,26 @@ TEST(RaftLog, KeepsWhatWasWritten) {
   EXPECT_EQ(again->read(41).error(), LogError::NoSuchEntry);
 }
 
+TEST(RaftLog, SaysWhatEntriesTake) {
+  constexpr std::uint64_t kRecord = kRecordHeaderSize + 64;
+  SimulatedDisk disk;
+  Opened log{disk};
+  ASSERT_TRUE(log.log);
+  EXPECT_EQ(log->bytes(1, 5), 0U);
+  EXPECT_EQ(log->fitting_at_end(5, 1000), 0U);
+  log->reset(11);
+  log->append(entry(11, 1, std::string(kRecord * 4 - kRecordHeaderSize, 'x')));
+  for (std::uint64_t i = 12; i <= 14; ++i)
+    log->append(entry(i, 1, std::string(kRecord - kRecordHeaderSize, 'y')));
+  EXPECT_EQ(log->bytes(12, 13), 2 * kRecord);
+  EXPECT_EQ(log->bytes(13, 12), 0U);
+  EXPECT_EQ(log->bytes(1, 99), 7 * kRecord);
+  EXPECT_EQ(log->fitting_at_end(9, kRecord - 1), 0U);
+  EXPECT_EQ(log->fitting_at_end(9, 3 * kRecord), 3U);
+  EXPECT_EQ(log->fitting_at_end(2, 3 * kRecord), 2U);
+  EXPECT_EQ(log->fitting_at_end(9, 7 * kRecord), 4U);
+}
+
 /// What is read at a time is smaller than that; zeros at the end are data, too.
 TEST(RaftLog, ReadsEntriesOfAnySize) {
   SimulatedDisk disk;

@@ -75,7 +75,8 @@ public:
       const std::lock_guard idle{book(self).writing};
       while (book(self).dawdles && sink->write(sink, {}) == SY_OK)
         std::this_thread::yield();
-      static_cast<void>(sink->write(sink, {"book", 4})); // raft knows what it has said
+      const auto& bytes = book(self).state;
+      static_cast<void>(sink->write(sink, {bytes.data(), bytes.size()})); // raft knows the result
       return SY_OK;
     };
     entry.release = [](void*, void*) {};
@@ -137,6 +138,7 @@ public:
   std::atomic<int> visits = 0; ///< that have not ended: it could not leave
   sy_status says = SY_OK;      ///< to every command
   bool persistent = false;     ///< before it is a machine
+  std::string state = "book";  ///< what write() writes
   bool reads_on = true;        ///< in restore(), after `busy`
   bool keeps = true;           ///< what it has restored
   std::uint64_t boasts = 0;    ///< of so many entries more than it has restored

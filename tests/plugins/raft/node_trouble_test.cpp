@@ -492,6 +492,71 @@ TEST_F(RaftTrouble, WaitsTwiceAsLongAfterASnapshotThatTheStateMachineHasNotReach
   EXPECT_THAT(commands_until_the_next(), testing::AnyOf(10, 11));
 }
 
+/// Commands that take 1000 bytes of the log, of which ten make `snapshot_bytes`.
+class RaftLargeCommands : public RaftTrouble {
+protected:
+  [[nodiscard]] NodeSettings settings() const override {
+    auto tight = RaftTrouble::settings();
+    tight.snapshot_bytes = 10'000;
+    return tight;
+  }
+
+  /// The log has such commands at its end, and a snapshot behind the last.
+  void lead() {
+    lead_with_one();
+    apply_large(40);
+    EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
+  }
+
+  void apply_large(int count) {
+    while (count-- > 0)
+      apply(std::string(1000 - kRecordHeaderSize, 'x'));
+  }
+
+  /// Or one more, for a command may end before the capture behind it.
+  int commands_until_a_snapshot() {
+    const int before = one.captures;
+    int commands = 0;
+    for (; one.captures == before && commands < 100; ++commands)
+      apply_large(1);
+    return commands;
+  }
+
+  [[nodiscard]] std::uint64_t entries_kept() const {
+    std::uint64_t kept = 0;
+    const auto tell = [](void* context, const sy_raft_state* state) {
+      *static_cast<std::uint64_t*>(context) = state->last_index + 1 - state->first_index;
+    };
+    EXPECT_EQ(node->state(tell, &kept), SY_OK);
+    return kept;
+  }
+};
+
+TEST_F(RaftLargeCommands, BringASnapshotByTheirBytesAndFewAreKept) {
+  lead();
+  EXPECT_EQ(entries_kept(), 10U);
+  EXPECT_THAT(commands_until_a_snapshot(), testing::AnyOf(10, 11));
+}
+
+TEST_F(RaftLargeCommands, MayTakeAsMuchAsTheSnapshot) {
+  one.state.assign(30'000, 's');
+  lead();
+  EXPECT_EQ(entries_kept(), 30U);
+  EXPECT_THAT(commands_until_a_snapshot(), testing::AnyOf(30, 31));
+}
+
+TEST_F(RaftLargeCommands, CountOnAfterARestartThatDoesNotApplyThemAgain) {
+  one.persistent = true;
+  lead();
+  node->durable(UINT64_MAX);
+  apply_large(6);
+  restart();
+  node->begin({});
+  node->bind(one.machine());
+  ASSERT_TRUE(adds_nonvoter("s4"));
+  EXPECT_THAT(commands_until_a_snapshot(), testing::AnyOf(4, 5));
+}
+
 /// No state machine says durable() of an entry that is no command.
 TEST_F(RaftTrouble, WaitsForNoMoreThanTheLastCommandOfASnapshot) {
   one.persistent = true;

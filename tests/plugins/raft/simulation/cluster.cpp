@@ -68,7 +68,7 @@ private:
     common.core.entries_max = static_cast<std::uint32_t>(1 + c.below(c.of(0.5) ? 3 : 64));
     common.core.batch_bytes_max = 256 << c.below(8);
     common.core.pipeline_max = static_cast<std::uint32_t>(1 + c.below(16));
-    common.core.trailing_entries = c.below(20);
+    common.trailing_entries = c.below(20);
     common.core.pre_vote = c.of(0.6);
     common.log.segment_bytes = 1024 << c.below(5);
     common.log.recent_bytes = common.log.segment_bytes % 3 * 2048; // none, or two sizes

@@ -253,7 +253,9 @@ void Node::take_snapshot() {
     snapshotting_ = false;
     if (saved_ && saved_->meta.index >= taken.meta.index) return;
     saved_ = taken;
-    on_core([meta = taken.meta](Core& core, Time now) { core.snapshot_saved(meta, now); });
+    on_core([this, meta = taken.meta](Core& core, Time now) {
+      core.snapshot_saved(meta, settings.trailing_entries, now);
+    });
   });
 }
 

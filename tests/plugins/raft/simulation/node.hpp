@@ -14,7 +14,8 @@ namespace switchyard::raft::simulation {
 struct NodeSettings {
   Settings core;
   LogSettings log;
-  std::uint64_t snapshot_threshold = 50; ///< entries after which a snapshot is taken
+  std::uint64_t snapshot_threshold = 50;  ///< entries after which a snapshot is taken
+  std::uint64_t trailing_entries = 10240; ///< kept in the log behind one
   Nanoseconds write_max = 2 * kMillisecond;
   Nanoseconds apply_max = 2 * kMillisecond;
   double clock_rate = 1;
