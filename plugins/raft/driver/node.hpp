@@ -355,6 +355,7 @@ private:
   void snapshot_taken(
       const Captured& captured, std::shared_ptr<const SnapshotFile> file, const std::string& error);
   void announce_saved();
+  [[nodiscard]] std::uint64_t entries_to_keep() const;
 
   const Host host_;
   const Loops loops_;

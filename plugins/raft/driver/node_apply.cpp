@@ -585,8 +585,18 @@ void Node::announce_saved() {
   if (behind && !(known_snapshot_ && unreadable_ == known_snapshot_->meta())) return;
   overtaken_ = 0;
   close_later(std::exchange(known_snapshot_, snapshot_));
-  const auto trailing = log_->fitting_at_end(settings_.trailing_entries, log_allowance());
-  core_->snapshot_saved(std::exchange(unannounced_, {})->meta, trailing, now());
+  core_->snapshot_saved(std::exchange(unannounced_, {})->meta, entries_to_keep(), now());
+}
+
+/// Bytes do not count against a follower that answers: under large writes the log would be cut anew
+/// each time that it has taken a snapshot.
+std::uint64_t Node::entries_to_keep() const {
+  auto kept = log_->fitting_at_end(settings_.trailing_entries, log_allowance());
+  for (const auto& [id, peer] : core_->peers()) {
+    if (peer.heard && peer.heartbeat_failures == 0)
+      kept = std::max(kept, core_->log().last_index() - peer.match);
+  }
+  return std::min(kept, settings_.trailing_entries);
 }
 
 } // namespace switchyard::raft

@@ -38,8 +38,10 @@ struct Agreeable final : Node::Network {
   void send(std::vector<Outgoing> requests) override {
     if (silent) return;
     std::vector<Outcoming> answers;
-    for (const auto& request : requests)
+    for (const auto& request : requests) {
+      if (request.address == slow && std::holds_alternative<Replicate>(request.message)) continue;
       answers.push_back({request.id, answer_to(request.message), {}, false});
+    }
     node->answered(answers);
   }
 
@@ -65,6 +67,7 @@ struct Agreeable final : Node::Network {
   }
 
   Node* node = nullptr;
+  std::string slow;                ///< the address of one that answers all but entries
   std::atomic<bool> asked = false; ///< to lead
   std::atomic<bool> silent = false;
 };
@@ -504,6 +507,10 @@ protected:
   /// The log has such commands at its end, and a snapshot behind the last.
   void lead() {
     lead_with_one();
+    fill_and_take_snapshot();
+  }
+
+  void fill_and_take_snapshot() {
     apply_large(40);
     EXPECT_EQ(begin_call(Call::Snapshot{}).get().status, SY_OK);
   }
@@ -536,6 +543,15 @@ TEST_F(RaftLargeCommands, BringASnapshotByTheirBytesAndFewAreKept) {
   lead();
   EXPECT_EQ(entries_kept(), 10U);
   EXPECT_THAT(commands_until_a_snapshot(), testing::AnyOf(10, 11));
+}
+
+TEST_F(RaftLargeCommands, AreKeptForAFollowerThatAnswersAsFarAsTheirCountAllows) {
+  auto counted = settings();
+  counted.trailing_entries = 25;
+  agreeable.slow = "s3:1";
+  lead_an_agreeable_one(counted);
+  fill_and_take_snapshot();
+  EXPECT_EQ(entries_kept(), 25U);
 }
 
 TEST_F(RaftLargeCommands, MayTakeAsMuchAsTheSnapshot) {
