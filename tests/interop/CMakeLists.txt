@@ -54,7 +54,7 @@ foreach(version crash_in_probe refuses hangs unwell unwell_for_good)
   switchyard_long(raft_${version})
 endforeach()
 target_compile_definitions(raft_unwell_for_good PRIVATE UNWELL GIVES_NOTHING_BACK)
-add_dependencies(smoke raft raft_kv raft_crash_in_probe raft_refuses raft_hangs raft_unwell raft_unwell_for_good)
+add_dependencies(smoke raft raft_kv raft_load raft_crash_in_probe raft_refuses raft_hangs raft_unwell raft_unwell_for_good)
 set_property(TEST interop:raft_swap APPEND PROPERTY ENVIRONMENT INTEROP_RAFT_VERSIONS=${versions})
 
 # Consul's client agent with one server of ours behind it, and with three that fail; in a soak all of it with three, and with Consul's own.
