@@ -372,6 +372,11 @@ void Connection::close(CloseReason reason) {
   intrusive_ptr_release(this);
 }
 
+void Connection::reset_on_close() {
+  const linger at_once{1, 0};
+  ::setsockopt(socket(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+}
+
 void Connection::sever() {
   end(CloseReason::Internal);
   severed_ = true;
@@ -389,8 +394,7 @@ void Connection::end(CloseReason reason) {
   BOOST_ASSERT(!closed_);
   closed_ = true;
   if (dialled_ && reason == CloseReason::TimedOut) {
-    const linger at_once{1, 0};
-    ::setsockopt(socket(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    reset_on_close();
   } else if (tls_ != nullptr && reason != CloseReason::Internal) {
     tls_->say_goodbye(); // which says that nothing is missing (RFC 8446, 6.1)
   }

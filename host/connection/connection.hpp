@@ -89,6 +89,9 @@ public:
   /// Ends the connection, counts it under `reason` and gives up the owner's reference.
   void close(CloseReason reason);
 
+  /// Its end will be an RST: what has not been sent is dropped, and there is no TIME-WAIT.
+  void reset_on_close();
+
   /// Ends it, as "internal", behind the back of a plugin that is not to be called any more but may
   /// still use it: nothing completes from now on, and the socket is broken. Only the memory is
   /// left, until that plugin says close().

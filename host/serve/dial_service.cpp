@@ -154,8 +154,7 @@ connect(Dial& dial, const net::ip::tcp::endpoint& endpoint, Timer::time_point un
     if (status == SY_OK && error == 0) {
       if (!is_its_own_peer(socket)) co_return SY_OK;
       error = ECONNREFUSED;
-      constexpr linger kReset{1, 0}; // TIME-WAIT would keep the port from the peer
-      ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &kReset, sizeof kReset);
+      connection.reset_on_close(); // TIME-WAIT would keep the port from the peer
     }
     dial.connection = nullptr;
     connection.close(CloseReason::PeerGone);
