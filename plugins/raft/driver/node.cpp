@@ -365,6 +365,10 @@ void Node::cannot_read(const SnapshotMeta& meta) {
   });
 }
 
+std::uint64_t Node::snapshot_index() const {
+  return snapshot_ ? snapshot_->meta().index : 0;
+}
+
 bool Node::snapshot_is_unreadable() const {
   return snapshot_ && unreadable_ == snapshot_->meta();
 }

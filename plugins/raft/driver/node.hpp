@@ -350,6 +350,7 @@ private:
   static constexpr const char* kSnapshotUnreadable =
       "the latest snapshot, which another server needs, cannot be read: another takes its place "
       "once something has been written since; if that fails, \"switchyard cluster snapshot\"";
+  [[nodiscard]] std::uint64_t snapshot_index() const; ///< of snapshot_; 0: there is none
   [[nodiscard]] bool snapshot_is_unreadable() const;
   [[nodiscard]] bool can_mend_snapshot() const;
   void snapshot_taken(

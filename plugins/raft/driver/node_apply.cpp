@@ -201,7 +201,7 @@ bool Node::place_machine(std::unique_lock<std::mutex>& lock) {
   }
   leadership_ = leader_;
   applied_ = *at;
-  applied_bytes_ = log_->bytes((snapshot_ ? snapshot_->meta().index : 0) + 1, applied_);
+  applied_bytes_ = log_->bytes(snapshot_index() + 1, applied_);
   machine_placed_ = true;
   overwritten_ = UINT64_MAX;
   Effects effects;
@@ -439,7 +439,7 @@ std::uint64_t Node::log_allowance() const {
 }
 
 bool Node::log_calls_for_snapshot() const {
-  const auto last = std::max(snapshot_ ? snapshot_->meta().index : 0, snapshot_tried_);
+  const auto last = std::max(snapshot_index(), snapshot_tried_);
   // Twice as far each time, or durable() of a slow state machine would never reach the latest.
   const auto doublings = std::min(overtaken_, kDoublingsMax);
   return applied_ >= last + (settings_.snapshot_threshold << doublings) ||
@@ -449,7 +449,7 @@ bool Node::log_calls_for_snapshot() const {
 void Node::maybe_take_snapshot(std::unique_lock<std::mutex>& lock) {
   const bool asked = !snapshot_calls_.empty();
   // The core may not know yet of the latest.
-  const auto have = snapshot_ ? snapshot_->meta().index : 0;
+  const auto have = snapshot_index();
   // One that has failed may have part of a batch in its state, behind applied_.
   if (taking_snapshot_ || restored_ != 0 || !machine_usable() || !machine_placed_) return;
   if (can_mend_snapshot()) {

@@ -112,7 +112,7 @@ sy_status Node::state(sy_raft_tell tell, void* context) {
     state.first_index = log_->first_index();
     state.commit_index = core_->commit_index();
     state.applied_index = applied_;
-    state.snapshot_index = snapshot_ ? snapshot_->meta().index : 0;
+    state.snapshot_index = snapshot_index();
     state.configuration_index = core_->configurations().latest_index();
     state.configuration_committed = state.configuration_index <= state.commit_index ? 1 : 0;
     state.machine = machine_ && machine_placed_ ? 1 : 0;
