@@ -43,6 +43,7 @@ class Plan:
     @contextlib.contextmanager
     def failing(self, first, lasting):
         """Meanwhile the call of that number fails, and if it is `lasting` all that follow."""
+        self.first = first
         self.shared[:] = bytes(self.SIZE)
         struct.pack_into("i", self.shared, self.LAST, 2**31 - 1 if lasting else first)
         struct.pack_into("i", self.shared, self.FIRST, first)
@@ -53,7 +54,10 @@ class Plan:
 
     def failed(self):
         """Which call has; empty when there were not so many."""
-        return self.shared[self.SAID :].rstrip(b"\0").decode()
+        [calls] = struct.unpack_from("i", self.shared, self.CALLS)
+        if calls < self.first:
+            return ""
+        return self.shared[self.SAID :].rstrip(b"\0").decode() or "of a process that was killed before it could say which"
 
 
 def answers(server):
