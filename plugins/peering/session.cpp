@@ -93,19 +93,20 @@ Task<> Session::take(const peerstream::Message& message) {
 
 /// The other side sends nothing again that does not change: what may pass is waited for here.
 Task<Outcome> Session::apply(peerstream::Exchange::Arrival arrival) {
-  Outcome outcome;
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    if (attempt > 0 && is_cut()) break;
-    if (attempt > 0) co_await server_.pause(kAgain * (1 << (attempt - 1)));
-    if (attempt > 0 && (is_cut() || !server_.leads())) break;
+  for (int attempt = 1;; ++attempt) {
+    Outcome outcome;
     try {
       outcome = co_await importer_.apply(arrival);
     } catch (const Failure& failure) {
       outcome = {failure.status(), failure.what()};
     }
-    if (!outcome.may_pass()) break;
+    if (!outcome.may_pass() || attempt == kAttempts) co_return outcome;
+    // Not in one pause: until this has ended, the peering can have no other stream.
+    const auto again = Clock::now() + kAgain * (1 << (attempt - 1));
+    while (!is_cut() && Clock::now() < again)
+      co_await server_.pause(Server::kLookInterval);
+    if (is_cut() || !server_.leads()) co_return outcome;
   }
-  co_return outcome;
 }
 
 Task<> Session::follow(std::shared_ptr<Session> self) {

@@ -212,6 +212,26 @@ class Accepted(Peered):
                 command("plugin", "swap", plugin, "--socket", self.here.members[0].server.socket)
                 self.assertEqual(stranger.hears("code"), FOLLOWS)
 
+    def test_a_swap_in_the_midst_of_an_import(self):
+        """What was half imported is set right by the next stream. Prints how long the one before outlasts the swap."""
+        for plugin in "catalog", "raft":
+            with self.subTest(plugin):
+                until(lambda: self.here.state("there") != ACTIVE, "it leads, and has no stream")
+                stranger = self.open()
+                stranger.requests(3)
+                for turn in range(30):
+                    instances = [instance("web", f"far{turn}-{number}") for number in range(300)]
+                    told = {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=instances)}
+                    stranger.say(response={"Nonce": f"{turn + 1:08x}"} | told)
+                stranger.hears("request")  # the first is answered
+                command("plugin", "swap", plugin, "--socket", self.here.members[0].server.socket)
+                swapped = time.monotonic()
+                self.assertEqual(stranger.hears("code"), FOLLOWS)
+                print(f"the stream has ended {(time.monotonic() - swapped) * 1000:.0f} ms after the swap of {plugin}", flush=True)
+        until(lambda: self.here.state("there") != ACTIVE, "it leads, and has no stream")
+        self.teller()("web", [instance("web") | {"Service": {"ID": "last", "Service": "web"}}])
+        self.assertEqual(self.here.imported("there"), {"last": []})
+
     def test_a_conversation(self):
         self.here.export("there", "web")
         self.here.register()
