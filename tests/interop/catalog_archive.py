@@ -25,7 +25,7 @@ from backups import RESTORE, SAVE, ask, split
 from callers import Callers
 from certificates import Authority
 import consul
-from process import freeze
+from process import freeze, needs
 from raft_nodes import address, until
 from server import PLUGINS, ROOT, command
 from speaker import Speaker, decode, pack
@@ -196,8 +196,8 @@ class Archives(Clustered):
 
     def test_no_archive_fills_the_disk(self):
         disk = self.enterContext(tempfile.TemporaryDirectory(prefix="sy-disk-"))
-        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=32m", "none", disk], capture_output=True, timeout=LIMIT).returncode:
-            self.skipTest("only root can mount")
+        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=32m", "none", disk], capture_output=True, timeout=LIMIT)
+        needs(mounted.returncode == 0, "only root can mount")
         self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=True, timeout=LIMIT)
         (member,) = self.cluster(1, catalog={"data_dir": f"{disk}/catalog"})
         until(lambda: put(member.at, "a/key", b"1"), "a leader")

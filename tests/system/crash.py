@@ -7,7 +7,7 @@ import signal
 import subprocess
 import unittest
 
-from process import Process
+from process import Process, needs
 from server import BINARY, SANITIZED
 from versions import VersionCase
 
@@ -50,8 +50,7 @@ class Crash(VersionCase):
 
     def test_ends_the_first_process_of_a_container_too(self):
         container = ["unshare", "--pid", "--kill-child", "--mount-proc"]
-        if subprocess.run([*container, "true"], capture_output=True).returncode != 0:
-            self.skipTest("this user may make no namespace of processes")
+        needs(subprocess.run([*container, "true"], capture_output=True).returncode == 0, "this user may make no namespace of processes")
         self.write()
         process = Process([*container, BINARY, "serve", "--config", self.file])
         self.addCleanup(process.kill)

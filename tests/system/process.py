@@ -148,10 +148,15 @@ def freeze(pid):
     assert settles(lambda: not any(map(runs, pathlib.Path(f"/proc/{pid}/task").iterdir())))
 
 
+def needs(granted, why_not):
+    """Skips a test that this machine or user cannot run. If CI is set it fails: the runner sees no single case that is skipped."""
+    if not granted:
+        raise (AssertionError if os.environ.get("CI") else unittest.SkipTest)(why_not)
+
+
 def trace(thread):
-    """Attaches to a thread as a debugger does, without stopping it. Where that is forbidden the test is skipped, or fails if CI is set."""
-    if ctypes.CDLL(None).ptrace(PTRACE_SEIZE, thread, None, None) != 0:
-        raise (AssertionError if os.environ.get("CI") else unittest.SkipTest)("no process may be traced here")
+    """Attaches to a thread as a debugger does, without stopping it."""
+    needs(ctypes.CDLL(None).ptrace(PTRACE_SEIZE, thread, None, None) == 0, "no process may be traced here")
 
 
 @contextlib.contextmanager

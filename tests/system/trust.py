@@ -5,7 +5,7 @@ import os
 import subprocess
 import unittest
 
-from process import Process, settles
+from process import Process, needs, settles
 from server import BINARY, command
 from swap import VERSIONS
 from versions import VersionCase, key_pair
@@ -150,8 +150,8 @@ class Trust(VersionCase):
             self.assertIn("is signed by no trusted key", self.ask("reload", "--keep", *words))
         process.stop()
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root gives files away")
     def test_what_a_stranger_has_put_into_data_dir_is_not_followed(self):
+        needs(os.geteuid() == 0, "only root gives files away")
         self.write()
         process = self.start()
         precious = self.directory / "data/raft/log"
@@ -168,8 +168,8 @@ class Trust(VersionCase):
             for word in "serve", "check":
                 self.assertRegex(command(word, "--config", self.file, expected=1), f"{kept}, .* belongs to user 65534")
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root gives files away")
     def test_what_was_swapped_in_is_tried_by_the_user_who_serves_and_not_by_root(self):
+        needs(os.geteuid() == 0, "only root gives files away")
         self.write()
         process = self.start()
         self.swap(self.other)
@@ -183,8 +183,8 @@ class Trust(VersionCase):
             checking.wait_for_line(sentence)
             self.assertEqual(checking.wait(), 0)
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root gives files away")
     def test_that_user_is_told_of_a_data_dir_that_only_root_could_make(self):
+        needs(os.geteuid() == 0, "only root gives files away")
         self.write()
         self.directory.chmod(0o755)
         checking = Process([self.install(BINARY, "switchyard"), "check", "--config", self.file], user=65534, cwd=self.directory)

@@ -215,7 +215,7 @@ class WithServer(CommandLine):
         self.configure('[host]\ncontrol_socket = "other.sock"\n' + LISTENER, "other.toml")
         self.expect(FAILED, "", "another server has host.data_dir data: give this one its own\n", "serve", "--config", "other.toml")
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root can write in the directory of another user")
+    @unittest.skipUnless(os.geteuid() == 0 or os.environ.get("CI"), "only root can write in the directory of another user")
     def test_root_leaves_nothing_in_the_directory_of_the_servers_user(self):
         self.configure(LISTENER)
         (self.directory / "data").mkdir()
