@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Archives of the catalog's state over tag 5, as `consul snapshot` asks for them: from a leader, a follower, and to a Consul.
 
-With CONSUL_BINARY, a real Consul 1.8.7, that reads them too.
+A real Consul 1.8.7 reads them too.
 """
 
 import concurrent.futures
@@ -120,8 +120,7 @@ class Archives(Clustered):
         self.assertNotIn("was cut", member.server.log)
 
     def test_a_consul_reads_it(self):
-        if not consul.BINARY:
-            self.skipTest("CONSUL_BINARY names no Consul")
+        binary = consul.installed()
         (member,) = self.cluster(1)
         until(lambda: put(member.at, "a/key", VALUE), "a leader")
         self.assertTrue(put(member.at, "another", b"1"))
@@ -130,7 +129,7 @@ class Archives(Clustered):
         with tempfile.NamedTemporaryFile() as file:
             file.write(archive)
             file.flush()
-            done = subprocess.run([consul.BINARY, "snapshot", "inspect", file.name], capture_output=True, text=True, timeout=LIMIT)
+            done = subprocess.run([binary, "snapshot", "inspect", file.name], capture_output=True, text=True, timeout=LIMIT)
         self.assertEqual(done.returncode, 0, done.stderr)
         said = done.stdout.split()
         self.assertEqual(

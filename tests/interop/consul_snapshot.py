@@ -2,7 +2,7 @@
 """Archives of snapshots between a real Consul 1.8.7 and proto/snapshot: each reads what the other wrote, and refuses
 what is damaged with the same sentence.
 
-INTEROP_CONSUL_SNAPSHOT is the program beside this file, built. CONSUL_BINARY is the Consul; in a soak it is fetched.
+INTEROP_CONSUL_SNAPSHOT is the program beside this file, built. CONSUL_BINARY is the Consul; without it Debian's is unpacked.
 """
 
 import gzip
@@ -30,13 +30,6 @@ SOAK = os.environ.get("SWITCHYARD_SOAK") == "1"
 LIMIT = 60
 
 
-def binary():
-    if consul.BINARY or not SOAK:
-        return consul.BINARY
-    return subprocess.run([ROOT / "packaging/consul/install"], stdout=subprocess.PIPE, text=True, check=True,
-                          timeout=300).stdout.strip()
-
-
 def tar(files, end=1024):
     out = io.BytesIO()
     for name, content in files:
@@ -53,9 +46,7 @@ def sums(*files):
 class Snapshot(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.consul = binary()
-        if not cls.consul:
-            raise unittest.SkipTest("CONSUL_BINARY names no Consul, and this is no soak")
+        cls.consul = consul.installed()
         cls.scratch = tempfile.TemporaryDirectory(prefix="sy-snapshot-")
         cls.addClassCleanup(cls.scratch.cleanup)
         cls.server = consul.Consul(binary=cls.consul)

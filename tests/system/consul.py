@@ -9,15 +9,27 @@ import os
 import pathlib
 import random
 import socket
+import subprocess
 import tempfile
 
-from process import Process
+from process import Process, needs
+from server import ROOT, SOAK
 
 BINARY = os.environ.get("CONSUL_BINARY")
 
 # Below those that the system gives away (ip_local_port_range): nobody gets one by chance before its server has bound it, or
 # while that is down.
 PORTS = range(10_000, 32_000)
+
+
+def installed():
+    """CONSUL_BINARY, or Debian's Consul 1.8.7, unpacked when it is not there yet. A soak fails without one; otherwise see `needs`."""
+    if BINARY:
+        return BINARY
+    done = subprocess.run([ROOT / "packaging/consul/install"], capture_output=True, text=True, timeout=600)
+    assert done.returncode == 0 or not SOAK, done.stderr
+    needs(done.returncode == 0, done.stderr)
+    return done.stdout.strip()
 
 
 def free_ports(ip, count):

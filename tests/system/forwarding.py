@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """One server calls another: the client of the netrpc plugin over the host's own dialling, TLS and all.
 
-With CONSUL_BINARY in the environment the other server is a real Consul too.
+In one case the other server is a real Consul.
 """
 
 import pathlib
@@ -148,11 +148,10 @@ class Forwarding(unittest.TestCase):
                     self.assertEqual(client.end(), (REFUSED, ""), "it was not sent")
 
 
-@unittest.skipUnless(consul.BINARY, "CONSUL_BINARY names no Consul")
 class ForwardingToConsul(unittest.TestCase):
     def test_calls_a_real_consul(self):
         tls = material("consul", verify_incoming=True)
-        with consul.Consul(tls=tls) as other, forwarding_server(material("server-c")) as server, Client(server) as client:
+        with consul.Consul(tls=tls, binary=consul.installed()) as other, forwarding_server(material("server-c")) as server, Client(server) as client:
             leader = f"{other.address[0]}:{other.address[1]}"
             for how in (TLS, ALPN):
                 with self.subTest(tls=how):

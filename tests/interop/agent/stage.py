@@ -15,6 +15,7 @@ import sys
 import tempfile
 import threading
 import time
+import unittest
 import urllib.parse
 import uuid
 
@@ -42,14 +43,12 @@ Ran = collections.namedtuple("Ran", "code out error")
 
 
 def binary():
-    """Consul 1.8.7, unpacked when it is not there yet. Where it cannot be had the test is skipped; in a soak it fails."""
-    if consul.BINARY:
-        return consul.BINARY
-    done = subprocess.run([ROOT / "packaging/consul/install"], capture_output=True, text=True, timeout=600)
-    if done.returncode:
-        print(done.stderr, end="", flush=True)
-        raise SystemExit(1 if SOAK else SKIPPED)
-    return done.stdout.strip()
+    """As consul.installed(), for a file of tests none of which runs without it: that is skipped as a whole."""
+    try:
+        return consul.installed()
+    except unittest.SkipTest as why:
+        print(why, end="", flush=True)
+        raise SystemExit(SKIPPED) from None
 
 
 def until(reached, what, limit=LIMIT):
