@@ -61,12 +61,12 @@ set_property(TEST interop:raft_swap APPEND PROPERTY ENVIRONMENT INTEROP_RAFT_VER
 switchyard_go(agent/serfad SOURCES events.go main.go)
 add_test(NAME interop:agent COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --verbose)
 add_test(NAME interop:agent_faults COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --servers 3 --only faults,swaps --verbose)
-add_test(NAME interop:agent_cluster COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --servers 3 --soak --verbose)
+add_test(NAME interop:agent_cluster COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --servers 3 --verbose)
 set_tests_properties(interop:agent interop:agent_faults interop:agent_cluster PROPERTIES LABELS interop TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT
   "SWITCHYARD_BINARY=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/switchyard;SWITCHYARD_PLUGINS=${CMAKE_LIBRARY_OUTPUT_DIRECTORY};INTEROP_SERFAD=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_serfad")
 set_property(TEST interop:agent APPEND PROPERTY LABELS beside)
 set_tests_properties(interop:agent PROPERTIES COST 90) # seconds: the longest begin first, also in a first run
-add_test(NAME interop:agent_reference COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --reference --soak --verbose)
+add_test(NAME interop:agent_reference COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent.py --reference --verbose)
 set_tests_properties(interop:agent_reference PROPERTIES LABELS interop TIMEOUT 900 ENVIRONMENT
   "INTEROP_SERFAD=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_serfad")
 

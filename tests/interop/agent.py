@@ -16,7 +16,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "agent"))
 
 import cases
-from stage import SOAK, Stage
+from stage import Stage
 
 GROUPS = """
 members kv txn blocking sessions lock watch services anti_entropy catalog health prepared_queries config_entries
@@ -30,12 +30,8 @@ def main():
     parser.add_argument("--reference", action="store_true", help="real Consul servers")
     parser.add_argument("--servers", type=int, default=1, choices=(1, 3))
     parser.add_argument("--only", default=",".join(GROUPS), help=f"of {' '.join(GROUPS + OF_THREE)}; one case is GROUP:PART-OF-ITS-NAME")
-    parser.add_argument("--soak", action="store_true", help="nothing unless SWITCHYARD_SOAK is set: it takes minutes")
     parser.add_argument("--verbose", "-v", action="store_true")
     arguments = parser.parse_args()
-    if arguments.soak and not SOAK:
-        print("a soak: SWITCHYARD_SOAK is not set")
-        return 0
     suite = unittest.TestSuite()
     for word in arguments.only.split(","):
         group, _, part = word.partition(":")
