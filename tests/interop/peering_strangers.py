@@ -55,6 +55,11 @@ def instance(name, node="far1", **more):
     return {"Node": {"Node": node, "Address": "10.1.0.1"}, "Service": {"ID": f"{name}1", "Service": name, "Port": 80}, **more}
 
 
+def service(name, instances):
+    """A response that tells all instances of a service, but for its nonce."""
+    return {"ResourceURL": SERVICES, "ResourceID": name, "operation": UPSERT, "Resource": resource(SERVICES, Nodes=instances)}
+
+
 class Stranger:
     """grpc/peer.js, told what to say. Every wait has a limit."""
 
@@ -110,7 +115,7 @@ class Stranger:
 
 
 def goes_though_it_talks_on(test, stranger):
-    told = {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=[instance("web")])}
+    told = service("web", [instance("web")])
     test.assertEqual(stranger.answer_to("00000001", **told), 0)
     test.here.ask("PeeringDelete", Name="there")
     until(lambda: stranger.say(heartbeat={}) and test.here.imported("there") == {}, "it is gone", 60)
@@ -221,8 +226,7 @@ class Accepted(Peered):
                 stranger.requests(3)
                 for turn in range(30):
                     instances = [instance("web", f"far{turn}-{number}") for number in range(300)]
-                    told = {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=instances)}
-                    stranger.say(response={"Nonce": f"{turn + 1:08x}"} | told)
+                    stranger.say(response={"Nonce": f"{turn + 1:08x}"} | service("web", instances))
                 stranger.hears("request")  # the first is answered
                 command("plugin", "swap", plugin, "--socket", self.here.members[0].server.socket)
                 swapped = time.monotonic()
@@ -283,8 +287,7 @@ class Accepted(Peered):
         stranger = self.open()
 
         def tell(name, instances):
-            told = {"ResourceURL": SERVICES, "ResourceID": name, "operation": UPSERT, "Resource": resource(SERVICES, Nodes=instances)}
-            self.assertEqual(stranger.answer_to("00000001", **told), 0)
+            self.assertEqual(stranger.answer_to("00000001", **service(name, instances)), 0)
 
         return tell
 
@@ -363,7 +366,7 @@ class Followers(Peered):
     def test_what_the_version_before_has_proposed_does_not_outlast_an_import(self):
         here = Cluster(self, 3, patience="10s")
         leader, opening = self.opening(here)
-        web = lambda *nodes: {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=nodes)}
+        web = lambda *nodes: service("web", nodes)
         first = Stranger(self, "dial", leader.external).say(open=opening)
         self.assertEqual(first.answer_to("00000001", **web()), 0)
         followers = [each.server for each in here.members if each is not leader]
@@ -458,7 +461,7 @@ class Dials(Peered):
         peer = self.token["PeerID"]
         self.assertEqual(self.stranger.requests(4), [(peer, each.removeprefix(URL)) for each in (SERVICES, NAMES, ROOTS, ADDRESSES)])
 
-        told = {"ResourceURL": SERVICES, "ResourceID": "web", "operation": UPSERT, "Resource": resource(SERVICES, Nodes=[instance("web")])}
+        told = service("web", [instance("web")])
         self.assertEqual(self.stranger.answer_to("00000001", **told), 0)
         self.assertEqual(self.here.state("there"), ACTIVE)
         self.assertEqual(self.here.imported("there"), {"web1": []})
