@@ -243,9 +243,9 @@ class Accepted(Peered):
         names = stranger.hears("response")
         self.assertEqual((names["Nonce"], names["ResourceID"], names["operation"]), ("00000001", "exported-service-list", UPSERT))
         self.assertEqual(names["Resource"], resource(NAMES, Services=["web"]))
-        service = stranger.hears("response")
-        self.assertEqual((service["Nonce"], service["ResourceID"], service["ResourceURL"]), ("00000002", "web", SERVICES))
-        nodes = message(f"{STREAM}.ExportedService").FromString(base64.b64decode(service["Resource"]["value"])).Nodes
+        web = stranger.hears("response")
+        self.assertEqual((web["Nonce"], web["ResourceID"], web["ResourceURL"]), ("00000002", "web", SERVICES))
+        nodes = message(f"{STREAM}.ExportedService").FromString(base64.b64decode(web["Resource"]["value"])).Nodes
         self.assertEqual([(each.Node.Node, each.Service.ID, [check.CheckID for check in each.Checks]) for each in nodes], [("n1", "web1", ["web1:overall-check"])])
         stranger.say(request={"ResourceURL": SERVICES, "ResponseNonce": "00000002", "Error": {"code": INTERNAL}})  # it goes on
         stranger.say(request={"ResourceURL": SERVICES, "ResponseNonce": "ffffffff"})  # of a response that nobody has sent
