@@ -38,7 +38,8 @@ GRPC_THREADS = ("grpc_", "default-exec", "resolver-exec", "event_engine", "timer
 LIMIT = 60
 LATE = 20  # ms beyond the p99.9 at rest
 # By itself V8 collects in five threads, whatever the machine, and stops all calls until the last of them has had a processor.
-NODE = ("node", "--v8-pool-size=1", "--no-parallel-scavenge", "--max-semi-space-size=2")
+# A pause also grows with the garbage, of which grpc-js leaves 10 KiB a call to the full collections.
+NODE = ("node", "--v8-pool-size=1", "--no-parallel-scavenge", "--max-semi-space-size=2", "--heap-growing-percent=20")
 
 
 class Latencies:
