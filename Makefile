@@ -9,7 +9,7 @@ help:
 	@echo 'make build      build/release/bin/switchyard and build/release/lib/switchyard/*.so'
 	@echo 'make package    Debian packages of the server and of the SDK, in build/release/package'
 	@echo 'make bench      compare with Consul 1.8.7, HAProxy, gRPC and hashicorp/raft (tests/bench/README.md)'
-	@echo 'make soak       all tests at full size (up to three hours)'
+	@echo 'make soak       all tests at full size (up to three hours; as root it drops the page cache once)'
 	@echo
 	@echo 'Each installs the Debian packages that are missing first (packaging/dependencies.txt).'
 
