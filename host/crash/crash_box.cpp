@@ -7,6 +7,7 @@
 #include <charconv>
 #include <csignal>
 #include <cstdlib>
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <fstream>
 #include <poll.h>
@@ -23,9 +24,10 @@ constexpr int kReaderLimitMs = 500;
 
 std::array<struct sigaction, 65> before; // what the handler gives way to
 std::atomic<int> record{-1};
-std::atomic<pid_t> process{0};         // a child that a plugin forks has the handler too
-std::atomic<const char*> priority{""}; // in front of each line
+std::atomic<pid_t> process{0}; // a child that a plugin forks has the handler too
+std::atomic<const char*> line_prefix{""};
 std::atomic<bool> reporting{false};
+std::atomic<bool> goes_on{false}; // the process is not to exit
 thread_local constinit bool ending = false;
 
 /// Text put together without memory, for signal handlers; source: signal-safety(7).
@@ -82,7 +84,7 @@ void report(int signal, bool sent, const ucontext_t& context) noexcept {
   char thread[16] = "";
   ::pthread_getname_np(::pthread_self(), thread, sizeof thread);
   Line line;
-  line << priority.load() << "switchyard: crashed signal=" << static_cast<std::uint64_t>(signal)
+  line << line_prefix.load() << "switchyard: crashed signal=" << static_cast<std::uint64_t>(signal)
        << " (" << name_of(signal) << ") thread=" << thread;
   if (found) {
     line << (place.called ? " in a call of plugin " : " in plugin ") << place.plugin.data()
@@ -134,10 +136,17 @@ void handle(int signal, siginfo_t* info, void* context) {
   ::raise(signal);
 }
 
+void refuse_exit() noexcept {
+  if (!goes_on || ::getpid() != process || ending) return;
+  say(Line{} << line_prefix.load()
+             << "switchyard: exit() was called while the server was to go on\n");
+  std::abort();
+}
+
 } // namespace
 
-bool install_crash_box(const std::string& file, bool journal) {
-  priority = journal ? "<2>" : "";
+bool install_crash_box(const std::string& file, const char* prefix) {
+  line_prefix = prefix;
   const int made =
       ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
   static_cast<void>(::fallocate(made, FALLOC_FL_KEEP_SIZE, 0, kRecordMax)); // the disk may fill
@@ -159,12 +168,10 @@ void allow_exit() noexcept {
 }
 
 void make_exit_a_crash() {
-  static_cast<void>(std::atexit([] {
-    if (::getpid() != process || ending) return;
-    say(Line{} << priority.load()
-               << "switchyard: exit() was called while the server was to go on\n");
-    std::abort();
-  }));
+  goes_on = true;
+  static_cast<void>(
+      std::atexit(&refuse_exit)); // libc's own calls, as of err(3), pass by our exit()
+  static_cast<void>(std::at_quick_exit(&refuse_exit));
 }
 
 std::optional<CrashRecord> parse_crash_record(std::string_view text) {
@@ -216,3 +223,11 @@ std::optional<CrashRecord> take_crash_record(const std::string& file) {
 }
 
 } // namespace switchyard::host
+
+/// In front of libc's, which runs the static destructors of all plugins before any handler of ours:
+/// one of them would crash in the place of who has called, or wait for its threads for ever.
+extern "C" [[gnu::visibility("default")]] void exit(int status) noexcept {
+  switchyard::host::refuse_exit();
+  reinterpret_cast<decltype(&exit)>(::dlsym(RTLD_NEXT, "exit"))(status);
+  __builtin_unreachable();
+}

@@ -26,11 +26,11 @@ struct CrashRecord {
 /// From now on kFatalSignals write a line to standard error and a record to `file`, whose former
 /// contents are lost, before they end the process as they would have: by the same signal, at the
 /// same instruction, with the same core. False when `file` cannot be made: then there is only the
-/// line. For the `journal` it begins with the priority "critical" (sd-daemon(3)).
-[[nodiscard]] bool install_crash_box(const std::string& file, bool journal = false);
+/// line. That begins with `prefix`, a literal.
+[[nodiscard]] bool install_crash_box(const std::string& file, const char* prefix = "");
 
-/// After install_crash_box(). From now on exit(), which only a plugin calls, ends in SIGABRT: but
-/// for that of a thread which has said allow_exit().
+/// After install_crash_box(). From now on exit() and quick_exit(), which only a plugin calls, end
+/// in SIGABRT: but for that of a thread which has said allow_exit().
 void make_exit_a_crash();
 void allow_exit() noexcept;
 

@@ -115,7 +115,8 @@ public:
           crash->function);
       if (const auto sentence = records_->crashed(*crash)) log_->error("{}", *sentence);
     }
-    if (!install_crash_box(file, everything_.format() == LogFormat::Journal))
+    // "critical", in the words of sd-daemon(3)
+    if (!install_crash_box(file, everything_.format() == LogFormat::Journal ? "<2>" : ""))
       log_->warn("a crash would leave no record: {}", file);
     make_exit_a_crash();
     for (const auto& sentence : records_->overlay(config))

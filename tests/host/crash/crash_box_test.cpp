@@ -14,6 +14,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
+#include <err.h>
 #include <filesystem>
 #include <functional>
 #include <thread>
@@ -223,6 +224,16 @@ TEST_F(CrashBox, MakesACrashOfAnExitOnTheMainThreadToo) {
   };
   EXPECT_EQ(crash(leave), SIGABRT);
   EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
+}
+
+TEST_F(CrashBox, MakesACrashOfEveryWayToExitThatRunsHandlers) {
+  for (void (*leave)() : {+[] { std::quick_exit(0); }, +[] { ::errx(0, "inside of libc"); }}) {
+    const auto while_serving = [&] {
+      make_exit_a_crash();
+      leave();
+    };
+    EXPECT_EQ(crash(while_serving), SIGABRT);
+  }
 }
 
 TEST_F(CrashBox, BlamesNobodyForWhatIsNobodys) {

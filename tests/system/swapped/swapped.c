@@ -288,6 +288,7 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #elif defined(THROW_IN_SERVE)
   throw_exception();
 #elif defined(EXIT_IN_SERVE)
+  (void)atexit(abort); /* as the destructor of any plugin's static std::thread */
   exit(0);
 #elif defined(CHILD_CRASHES)
   const pid_t child = fork();
