@@ -361,9 +361,10 @@ void run_isolated() {
   for (const int of_the_host : {SIGTERM, SIGINT, SIGHUP})
     std::signal(of_the_host, SIG_IGN);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  ::prctl(PR_SET_NAME, "isolated-plugin");           // for ps and the crash box; else it is "exe"
-  static_cast<void>(install_crash_box("/dev/null")); // its line goes to the host's log
-  const SignalStack for_crashes;                     // this is the plugin's control thread
+  ::prctl(PR_SET_NAME, "isolated-plugin"); // for ps and the crash box; else it is "exe"
+  // Its line goes to the host's log, behind one that the plugin may not have ended.
+  static_cast<void>(install_crash_box("/dev/null", "\n"));
+  const SignalStack for_crashes; // this is the plugin's control thread
   ::fcntl(kIsolatedControl, F_SETFD, FD_CLOEXEC);
   std::setvbuf(stdout, nullptr, _IOLBF, 0); // a pipe to the log: no line is to be lost in a crash
 

@@ -181,7 +181,7 @@ void IsolatedProcess::read_output() {
     taken += static_cast<std::size_t>(got);
     for (const char c : std::string_view{buffer.data(), static_cast<std::size_t>(got)}) {
       if (c != '\n' && output_line_.size() < kOutputLineMax) output_line_ += c;
-      if (c != '\n') continue;
+      if (c != '\n' || output_line_.empty()) continue;
       events_.line({SY_LOG_WARN, output_line_});
       output_line_.clear();
     }

@@ -557,8 +557,8 @@ void StandIn::log(sy_log_level level, const std::string& line) const {
 /// What the process prints is the plugin's, but the line of the crash box: it may follow a
 /// backtrace.
 void StandIn::pass_on(const LogLine& line) const {
-  if (line.author == Author::Host || line.text.starts_with("switchyard: crashed "))
-    return log(line.level, line.text);
+  if (line.text.starts_with("switchyard: crashed ")) return log(SY_LOG_ERROR, line.text);
+  if (line.author == Author::Host) return log(line.level, line.text);
   const auto& host = services_->host;
   host.log(&host, line.level, {line.text.data(), line.text.size()});
 }

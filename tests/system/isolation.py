@@ -621,7 +621,7 @@ class Versions(VersionCase):
         process = self.start()
         self.assertEqual(self.says(), b"")
         process.wait_for_line("process started again")
-        self.assertIn("switchyard: crashed signal=4", process.log)
+        self.assertRegex(process.log, r" error +plugin.swapped: switchyard: crashed signal=4")
         self.assertIn("process ended pid=", process.log)
         process.stop()
 

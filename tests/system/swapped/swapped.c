@@ -284,6 +284,7 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #elif defined(BACKTRACE)
   for (int frame = 0; frame < 40; ++frame)
     (void)fprintf(stderr, "frame %d\n", frame);
+  (void)fprintf(stderr, "%2000s", "a last line, long and without its end");
   __builtin_trap();
 #elif defined(THROW_IN_SERVE)
   throw_exception();
