@@ -11,6 +11,7 @@
 #include <host/plugin/child_process.hpp>
 #include <host/plugin/descriptor.hpp>
 #include <host/plugin/library.hpp>
+#include <host/plugin/staging.hpp>
 #include <host/serve/loop_service.hpp>
 #include <host/services/failure.hpp>
 
@@ -222,6 +223,8 @@ private:
       of_the_system([&] { loop->loop.start(); });
     }
     // The host puts the plugin's name in front.
+    if (const auto ours = judge_place_of_copy(staged, path); !ours)
+      return fail(&error, SY_INVALID, ours.error().text);
     auto library = Library::open({}, path, staged, verified.platform);
     if (!library) return fail(&error, SY_INVALID, library.error().text);
     library_ = *std::move(library);

@@ -119,7 +119,7 @@ judge_data_dir(const std::string& path, uid_t owner, std::string_view plugin = {
 
 /// What stands at `path`, which is to be `owner`'s.
 std::optional<Refusal>
-judge_staging(const std::string& path, uid_t owner, std::string_view plugin = {}) {
+judge_private(const std::string& path, uid_t owner, std::string_view plugin = {}) {
   const auto wrong = [&](RefusalCode code, const std::string& what) {
     return refuse(code, plugin, {path, what});
   };
@@ -134,6 +134,12 @@ judge_staging(const std::string& path, uid_t owner, std::string_view plugin = {}
     return wrong(
         StagingForeign, "others than its owner can use it (mode " + octal(found.st_mode) + ")");
   }
+  return std::nullopt;
+}
+
+std::optional<Refusal>
+judge_staging(const std::string& path, uid_t owner, std::string_view plugin = {}) {
+  if (auto refusal = judge_private(path, owner, plugin)) return refusal;
   if (auto refusal = judge_data_dir(path, owner, plugin)) return refusal;
   if (!lets_code_run(path)) return refuse(StagingNoExec, plugin, {path});
   return std::nullopt;
@@ -159,6 +165,14 @@ StagedFile::name(std::string_view id, std::string_view version, std::uint32_t ge
     }
     if (errno != EEXIST) return boost::system::error_code{errno, boost::system::system_category()};
   }
+}
+
+OrRefusal<void> judge_place_of_copy(const std::string& copy, std::string_view source) {
+  const auto directory = fs::path{copy}.parent_path().native();
+  const auto refusal = judge_private(directory, ::geteuid());
+  if (!refusal) return {};
+  if (owner_of(directory)) return *refusal;
+  return refuse(CopyMissing, {}, {source, copy});
 }
 
 MappedFile::MappedFile(const StagedFile& file) {

@@ -57,6 +57,10 @@ private:
   bool kept_ = false;
 };
 
+/// Whether the StagedFile at `copy` may be loaded by that path again, long after it was judged: its
+/// directory may have been removed, and made anew by a stranger. `source`: what it is a copy of.
+[[nodiscard]] OrRefusal<void> judge_place_of_copy(const std::string& copy, std::string_view source);
+
 /// The bytes of a staged file, mapped for reading.
 class MappedFile {
 public:

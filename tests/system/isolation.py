@@ -298,6 +298,17 @@ class Ends(unittest.TestCase):
             told = json.loads(pathlib.Path(f"/proc/{process_of(server)}/fd/0").read_text())
             self.assertIs(told["tls"]["verify_outgoing"], True)
 
+    def test_it_is_not_started_again_from_a_directory_that_others_have_made(self):
+        with Server(plugins=ECHO) as server:
+            copy = pathlib.Path(plugin(server)["staged"])
+            shutil.rmtree(copy.parent)
+            copy.parent.mkdir()
+            copy.parent.chmod(0o777)
+            shutil.copy(PLUGINS / "echo.so", copy)
+            os.kill(process_of(server), signal.SIGKILL)
+            self.assertTrue(settles(lambda: "others than its owner can use it" in plugin(server)["process"].get("last_end", "")))
+            self.assertEqual(plugin(server)["process"]["restarts"], 0)
+
     def test_while_it_cannot_be_started_connections_wait_for_so_long(self):
         limits = {"restart_wait": "200ms", "restart_delay": "100ms"}
         with Server(plugins={**ECHO, "netrpc": {"library": "netrpc.so"}}, limits=limits) as server:
