@@ -510,7 +510,11 @@ boost::system::result<std::string, ConfigError> read_text(const std::string& fil
 boost::system::result<Config, ConfigError> load(const std::string& file) {
   const auto text = read_text(file);
   if (!text) return text.error();
-  return parse(*text, file);
+  auto config = parse(*text, file);
+  if (!config) return config;
+  auto problems = among_kept_copies(*config);
+  if (problems.empty()) return config;
+  return ConfigError{file, std::move(problems)};
 }
 
 std::optional<HostConfig> load_host(const std::string& file) {

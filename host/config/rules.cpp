@@ -6,7 +6,9 @@
 #include <sys/un.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <span>
+#include <system_error>
 #include <utility>
 
 namespace switchyard::host {
@@ -168,6 +170,21 @@ void check_rules(const Config& config, std::vector<Problem>& problems) {
   if (config.tls) check_tls(*config.tls, problems);
   check_listeners(config, problems);
   check_plugins(config.plugins, problems);
+}
+
+std::vector<Problem> among_kept_copies(const Config& config) {
+  namespace fs = std::filesystem;
+  std::vector<Problem> problems;
+  const auto kept = config.host.data_dir + "/kept";
+  for (const auto& plugin : config.plugins) {
+    const fs::path library{plugin.library};
+    const auto directory =
+        library.has_parent_path() ? library.parent_path() : fs::path{config.host.plugin_dir};
+    if (std::error_code missing; !fs::equivalent(directory, kept, missing)) continue;
+    Report{problems, plugin.place, "plugin." + plugin.name}(
+        "library", "is in " + kept + ", which the server tidies; copy it elsewhere, and name that");
+  }
+  return problems;
 }
 
 std::vector<std::string> doubts(const Config& config) {

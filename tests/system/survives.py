@@ -466,6 +466,17 @@ class Swapped(VersionCase):
         self.assertRegex(said, "but without what plugin swap has brought: plugin swapped: .* does not exist")
         self.start().stop()
 
+    def test_its_copy_cannot_be_made_the_configured_library(self):
+        process = self.start()
+        self.swap(self.other)
+        copy = next((self.directory / "data/kept").iterdir())
+        self.write(library=copy)
+        self.assertIn("which the server tidies", self.ask("reload", "--discard", expected=1))
+        process.stop()
+        for word in ("check", "serve"):
+            self.assertIn("which the server tidies", command(word, "--config", self.file, expected=1))
+        self.assertTrue(copy.exists())
+
     def test_is_named_with_the_way_out_when_it_keeps_the_server_from_starting(self):
         process = self.start()
         self.swap(self.other)
