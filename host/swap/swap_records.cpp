@@ -209,8 +209,8 @@ void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& pr
     if (plugin.swapped.empty() || found == records_.end() || !found->second.one_way) continue;
     caution += "; but " + plugin.name + " was swapped one way, and needs its data of before then";
   }
-  const auto of_a_plugin = [](const std::string& problem) {
-    return problem.starts_with("plugin ");
+  const auto of_a_plugin = [](const std::string& problem) { // on a full disk no other would start
+    return problem.starts_with("plugin ") && !problem.ends_with(error_text(ENOSPC));
   };
   if (names.empty() || std::ranges::none_of(problems, of_a_plugin)) return;
   problems.push_back(
