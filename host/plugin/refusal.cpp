@@ -361,6 +361,11 @@ constexpr std::array kSentences{
     Sentence{
         NothingToCallOff,
         "has no canary: \"switchyard plugin why {}\" says how its last swap has ended"},
+    Sentence{
+        SwappedAlready,
+        "serves these very bytes already, as generation {} in its rollback window: another swap to "
+        "them would end the way back to {}; wait for the end of the window if they are to start "
+        "anew"},
 };
 
 static_assert(kSentences.size() == static_cast<std::size_t>(Count), "one sentence for each code");

@@ -140,6 +140,7 @@ enum class RefusalCode : std::uint8_t {
   Unrecorded,
   KeptChanged,
   NothingToCallOff,
+  SwappedAlready,
   Count
 };
 

@@ -35,6 +35,18 @@ std::string waited_for(const Instance& generation) {
   return text;
 }
 
+/// As by a script that tries again: the version on probation would become the one to go back to.
+std::optional<Refusal> said_twice(const Generations& plugin, std::string_view sha256) {
+  const auto* before = plugin.warm();
+  const auto& serving = plugin.serving();
+  if (before == nullptr || before->sha256() == sha256 || serving.sha256() != sha256)
+    return std::nullopt;
+  return refuse(
+      SwappedAlready,
+      plugin.name(),
+      {std::to_string(serving.generation()), before->manifest()->version});
+}
+
 } // namespace
 
 ControlReply Swaps::swap(
@@ -50,6 +62,7 @@ ControlReply Swaps::swap(
         {name, path, "the command line"}, origin.config, around_.config.at(origin.config.place));
     if (!judged) return failure(judged.error().text);
     open->look_once_more();
+    if (const auto refusal = said_twice(*plugin, *judged)) return failure(refusal->text);
   }
   return begin(*plugin, std::move(origin), canary, {})->reply();
 }
@@ -63,10 +76,11 @@ ControlReply Swaps::plan(const std::string& name, const std::string& library, bo
   auto plan =
       plan_swap(around_, *plugin, library, canary, [&] { return not_this_one_now(*plugin); });
   if (!plan) return failure(plan.error().text);
-  if (const auto refusal = no_swap_now(*plugin)) (*plan)["not_now"] = refusal->text;
-  if (const auto known =
-          around_.records.held_against(name, plan->at("to").at("sha256").as_string()))
-    warn(*plan, *known);
+  const std::string sha256{plan->at("to").at("sha256").as_string()};
+  auto refusal = no_swap_now(*plugin);
+  if (!refusal) refusal = said_twice(*plugin, sha256);
+  if (refusal) (*plan)["not_now"] = refusal->text;
+  if (const auto known = around_.records.held_against(name, sha256)) warn(*plan, *known);
   return *std::move(plan);
 }
 
@@ -74,7 +88,9 @@ ControlReply Swaps::take_back(const std::string& name) {
   auto* plugin = around_.plugins.find(name);
   if (plugin == nullptr) return no_such(name);
   const auto open = swap_of(plugin);
-  return open && (open->in_window() || open->in_canary()) ? open->take_back() : go_back(*plugin);
+  if (!open) return go_back(*plugin);
+  if (open->in_window() || open->in_canary()) return open->take_back();
+  return failure(refuse(SwapUnderWay, name, {}).text);
 }
 
 /// To the version that is kept as the one before.

@@ -477,6 +477,18 @@ class Swapped(VersionCase):
             self.assertIn("which the server tidies", command(word, "--config", self.file, expected=1))
         self.assertTrue(copy.exists())
 
+    def test_a_swap_that_is_said_twice_keeps_the_way_back(self):
+        self.window = "1h"
+        self.write()
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.ask("plugin", "swap", "swapped", self.other)
+        self.assertIn("serves these very bytes already", self.ask("plugin", "swap", "swapped", self.other, "--dry-run", expected=1))
+        self.assertIn("serves these very bytes already", self.ask("plugin", "swap", "swapped", self.other, expected=1))
+        self.ask("plugin", "rollback", "swapped")
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
     def test_is_named_with_the_way_out_when_it_keeps_the_server_from_starting(self):
         process = self.start()
         self.swap(self.other)

@@ -168,6 +168,13 @@ TEST_F(Swapping, LeadsConsumersToTheNewProvider) {
   EXPECT_THAT(answer(swaps->take_back("clock")), HasSubstr("has no version to go back to"));
 }
 
+TEST_F(Swapping, TellsWhoWantsToRollBackBeforeTheFlipToWait) {
+  start({"tag_64"});
+  const auto under_way = swaps->swap("tag_64", "");
+  EXPECT_THAT(answer(swaps->take_back("tag_64")), HasSubstr("is being swapped already: wait"));
+  EXPECT_EQ(answer(under_way), "");
+}
+
 TEST_F(Swapping, ExchangesWhatARegistrantHasRegistered) {
   yard.config.swap.window = 1h;
   start({"clock", "alarm_well"});
