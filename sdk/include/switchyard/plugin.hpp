@@ -120,7 +120,8 @@ consteval void check_hooks() {
 /// with the threads and meanings of sy_plugin. They report by throwing Failure; a sy_status that
 /// one returns in place of nothing counts as well. When serve_descriptor fails, the descriptor is
 /// still the host's: take it last. No other member may be called check_config,
-/// start, activate, health, drain or stop.
+/// start, activate, health, drain or stop. One of these that is private, or takes something else,
+/// does not compile; in a `final` class that cannot be seen, and it is never called.
 template <class T>
 class Plugin {
 public:

@@ -23,7 +23,8 @@ public:
   ///
   ///     sy_status inherit(std::uint32_t protocol, Connection&, std::span<const std::byte> state);
   ///
-  /// which moves the connection out of there to take it. Throws Failure.
+  /// which moves the connection out of there to take it. What escapes it is not logged: wrap its
+  /// body in logged_at_boundary. Throws Failure.
   template <class Heir>
   Succession(const Host& host, std::uint32_t format, Heir& heir)
       : host_{host.get()}, api_{host.find<sy_succession>()} {
