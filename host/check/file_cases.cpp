@@ -1,5 +1,6 @@
 #include <host/check/cases.hpp>
 #include <host/check/verdicts.hpp>
+#include <host/log/clean.hpp>
 #include <host/plugin/elf.hpp>
 #include <host/plugin/probe.hpp>
 #include <host/plugin/refusal.hpp>
@@ -104,6 +105,10 @@ std::optional<Examined> examine_file(const PluginCheck& trial, CaseResult& resul
       std::move(verified->manifest_text),
       std::move(verified->platform),
       contains(file.bytes(), "library/std/src/")};
+  for (const auto& key : plugin.manifest.unknown)
+    result.find(
+        "its manifest has " + clean(key) +
+        ", which a host passes over: spell it as in ABI.md, \"The manifest\"");
   const auto elf = read_elf(file.bytes());
   for (const auto& [function, why] : kForbidden) {
     if (plugin.rust || std::ranges::find(elf->imported, function) == elf->imported.end()) continue;

@@ -22,6 +22,7 @@
 #include <poll.h>
 #include <regex>
 #include <spawn.h>
+#include <sstream>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
@@ -268,6 +269,12 @@ std::uint64_t Served::connections_left(std::chrono::milliseconds limit) const {
   }
 }
 
+std::uint64_t Served::closed_as_internal() const {
+  const auto status = ask(directory_ + "/data/control.sock", {{"command", "status"}}, kReadyLimit);
+  if (!status || !status->contains("connections")) return 0; // it has gone, which is seen elsewhere
+  return status->at("connections").at("closed").at("internal").to_number<std::uint64_t>();
+}
+
 void Served::signal(int number) const {
   ::kill(process_, number);
 }
@@ -391,12 +398,25 @@ std::vector<std::string> Served::process_ends() const {
   return found;
 }
 
+std::string Served::sanitizer_report() const {
+  // gcc's for undefined behaviour gives no summary.
+  static const std::regex kReport{
+      R"(([^ ]+:\d+:\d+: runtime error|SUMMARY: AddressSanitizer): .*)"};
+  std::istringstream lines{log()};
+  for (std::string line; std::getline(lines, line);) {
+    line.resize(std::min(line.size(), kPrintedMax));
+    if (std::smatch said; std::regex_search(line, said, kReport)) return clean(said.str());
+  }
+  return {};
+}
+
 std::vector<std::string> Served::errors() const {
   std::vector<std::string> found;
   for (const auto* mark : {" error ", " critical "}) {
     for (auto& line : behind(log(), mark))
       found.push_back(std::move(line));
   }
+  found.erase(std::unique(found.begin(), found.end()), found.end());
   if (found.size() > kErrorsTold) found.erase(found.begin(), found.end() - kErrorsTold);
   return found;
 }

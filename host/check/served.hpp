@@ -89,6 +89,9 @@ public:
   /// Waits, at most `limit`, until it has no connection open any more; how many are left.
   [[nodiscard]] std::uint64_t connections_left(std::chrono::milliseconds limit) const;
 
+  /// How many connections have ended with SY_CLOSE_INTERNAL since it was started.
+  [[nodiscard]] std::uint64_t closed_as_internal() const;
+
   /// Waits, at most `limit`, until it has taken a signal: two of a kind before that are one.
   void wait_for_drain(std::chrono::milliseconds limit) const;
 
@@ -124,6 +127,9 @@ public:
 
   /// How processes of the plugin have ended that were not to, in the host's words.
   [[nodiscard]] std::vector<std::string> process_ends() const;
+
+  /// The first thing that a sanitizer has found, with its place; empty when none has.
+  [[nodiscard]] std::string sanitizer_report() const;
 
   /// The last errors in its log, a clause each.
   [[nodiscard]] std::vector<std::string> errors() const;

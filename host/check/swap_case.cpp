@@ -52,18 +52,24 @@ std::optional<boost::json::object> left(const Served& served, std::string_view n
   }
 }
 
+/// A connection of each protocol, which `asks` the request of its trial or is silent.
+std::vector<Peer> one_of_each(const Served& served, const Examined& plugin, bool asks) {
+  std::vector<Peer> open;
+  for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
+    auto peer = Peer::connect(served.ports()[protocol]);
+    if (!peer) continue;
+    if (asks) peer->say(plugin.request(protocol));
+    open.push_back(*std::move(peer));
+  }
+  return open;
+}
+
 /// One swap, with a connection of each protocol open across the flip. How many generations are
 /// retained after it; nothing when enough is known.
 std::optional<std::size_t>
 swap_once(Served& served, const Examined& plugin, std::uint32_t number, CaseResult& result) {
   const auto when = "in swap " + std::to_string(number);
-  std::vector<Peer> across;
-  for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
-    auto peer = Peer::connect(served.ports()[protocol]);
-    if (!peer) continue;
-    if (number % 2 == 0) peer->say(plugin.request(protocol));
-    across.push_back(*std::move(peer));
-  }
+  auto across = one_of_each(served, plugin, number % 2 == 0);
   const auto swapped = served.swap();
   if (judge_alive(served, when, result)) return std::nullopt;
   if (!swapped) {
@@ -83,17 +89,23 @@ swap_once(Served& served, const Examined& plugin, std::uint32_t number, CaseResu
 }
 
 void judge_swaps(
+    const Served& served,
     const ProcessState& before,
     const ProcessState& after,
     std::uint32_t counted,
     CaseResult& result) {
   if (counted > 0) judge_growth(before, after, counted, "swap", result);
-  if (counted >= kGrowthFrom && after.resident > before.resident &&
-      (after.resident - before.resident) / counted > kGrowthMax)
-    result.find(
-        std::to_string((after.resident - before.resident) / counted / 1024) +
-        " KiB of memory stay behind with each swap: free in destroy() what the instance has "
-        "allocated");
+  if (counted < kGrowthFrom || after.resident <= before.resident) return;
+  const auto each = (after.resident - before.resident) / counted;
+  if (each <= kGrowthMax) return;
+  const auto grown = std::to_string(each / 1024) + " KiB of memory stay behind with each swap: ";
+  if (served.allocated() != 0) {
+    result.find(grown + "free in destroy() what the instance has allocated");
+  } else {
+    result.notes.push_back(
+        grown + "another malloc() is preloaded, and a sanitizer's keeps what is freed; check it "
+                "without as well");
+  }
 }
 
 /// How many of its protocols give the answer that the manifest promises.
@@ -160,10 +172,18 @@ void hand_back(const PluginCheck& trial, const Examined& plugin, CaseResult& res
   wanted.hands_back = true;
   auto served = Served::start(wanted);
   if (!served) return result.find(said_by_host(served.error()));
+  auto across = one_of_each(*served, plugin, true);
+  served->wait_for_accepted(across.size(), kAnswerLimit);
   const auto before = answering(*served, plugin);
   static_cast<void>(served->swap());
   const std::string when = "after a swap that had failed";
   if (judge_alive(*served, when, result)) return;
+  if (served->connections_left(kAnswerLimit) != 0) { // a swap that succeeds cuts them unseen
+    result.find(
+        "quiesce() left a connection open, on which it can acknowledge what the next generation "
+        "never hears of: end them all there");
+  }
+  across.clear();
   if (served->plugin()["state"] != "serving" || answering(*served, plugin) < before) {
     return result.find(with_errors(
         *served,
@@ -189,9 +209,10 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   result.did = std::to_string(done) + " swaps";
   if (result.verdict == Verdict::Found) return;
 
+  judge_errors(*served, "in " + result.did, result);
   auto after = served->settled(before);
   if (served->retained().empty()) {
-    judge_swaps(before, after, done - std::min(done, kWarm), result);
+    judge_swaps(*served, before, after, done - std::min(done, kWarm), result);
   } else {
     for (auto* state : {&before, &after}) // the host keeps the copy of each open
       std::erase(state->descriptors, kFileOfTheTrial);

@@ -76,6 +76,7 @@ void under(
   if (!come_and_leave(trial.connections)) return;
   const auto after = served->settled(before);
   if (!alive()) return;
+  judge_errors(*served, when, result);
   judge_growth(before, after, trial.connections, "connection", result);
   auto later = served->allocated();
   for (int series = 1; earlier != 0 && later > earlier + kLeftMax; ++series) {

@@ -56,6 +56,11 @@ bool judge_process(const Served& served, const std::string& when, CaseResult& re
   return true;
 }
 
+void judge_sanitized(const Served& served, const std::string& when, CaseResult& result) {
+  if (const auto report = served.sanitizer_report(); !report.empty())
+    result.find(when + ", a sanitizer said: " + report);
+}
+
 /// The first thing that the host had to do for it and that has `words` in it.
 std::optional<std::string> forced(const Served& served, std::string_view words) {
   for (auto& what : served.forced()) {
@@ -146,6 +151,7 @@ void judge_end(
   else if (!how.empty())
     result.find(when + ", the process did not end well: " + said_by_host(how));
   judge_process(served, when, result);
+  judge_sanitized(served, when, result);
   judge_retained(served, plugin, result);
   judge_forgotten(served, result);
   if (const auto failed = served.failed_stops(); !failed.empty())
@@ -177,9 +183,25 @@ bool judge_drained(const Served& served, const std::string& when, CaseResult& re
 
 bool judge_alive(Served& served, const std::string& when, CaseResult& result) {
   const auto how = served.ended_early();
-  if (how.empty()) return judge_process(served, when, result);
-  result.find(when + ", the process ended: " + how);
+  if (!how.empty()) {
+    result.find(when + ", the process ended: " + how);
+  } else if (!judge_process(served, when, result)) {
+    return false;
+  }
+  judge_sanitized(served, when, result);
   return true;
+}
+
+void judge_errors(const Served& served, const std::string& when, CaseResult& result) {
+  const auto count = served.closed_as_internal();
+  if (count == 0 || !served.forced().empty()) return; // what the host closes for it counts so, too
+  result.find(with_errors(
+      served,
+      when + ", it closed " +
+          (count == 1 ? "a connection" : std::to_string(count) + " connections") +
+          " as internal, or let an exception or a panic do so, for which a server takes a new "
+          "version back: close with SY_CLOSE_PROTOCOL_ERROR what a peer gets wrong, and have what "
+          "the plugin depends on running during the check"));
 }
 
 void judge_growth(

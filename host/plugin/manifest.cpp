@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <initializer_list>
 #include <limits>
+#include <set>
 
 namespace switchyard::host {
 namespace {
@@ -77,14 +79,26 @@ bool printable(std::string_view text) noexcept {
 /// One JSON object and where it stands: "protocols[1]."
 class Section {
 public:
-  Section(const json::object& object, std::string place)
-      : object_{object}, place_{std::move(place)} {}
+  /// Calls `take` with the section, and adds the keys that this has not looked for to `unknown`.
+  template <class Take>
+  static void read(
+      const json::object& object, std::string place, std::vector<std::string>& unknown, Take take) {
+    const Section section{object, std::move(place), unknown};
+    take(section);
+    for (const auto& member : object) {
+      const std::string_view key = member.key();
+      if (!section.known_.contains(key)) unknown.push_back(section.place_ + std::string{key});
+    }
+  }
+
+  void pass_over(std::initializer_list<std::string_view> keys) const { known_.insert(keys); }
 
   [[noreturn]] void fail(std::string_view key, std::string_view clause) const {
     throw ManifestFault{place_ + std::string{key} + ": " + std::string{clause}};
   }
 
   [[nodiscard]] const json::value* find(std::string_view key) const {
+    known_.insert(key);
     return object_.if_contains(key);
   }
 
@@ -127,7 +141,7 @@ public:
     const auto* value = find(key);
     if (value == nullptr) return;
     if (!value->is_object()) fail(key, "is not an object");
-    take(Section{value->get_object(), place_ + std::string{key} + '.'});
+    read(value->get_object(), place_ + std::string{key} + '.', unknown_, take);
   }
 
   /// Calls `take` with each object of the array `key`.
@@ -140,11 +154,14 @@ public:
     for (const auto& entry : value->get_array()) {
       const auto place = place_ + std::string{key} + '[' + std::to_string(at++) + ']';
       if (!entry.is_object()) throw ManifestFault{place + ": is not an object"};
-      take(Section{entry.get_object(), place + '.'});
+      read(entry.get_object(), place + '.', unknown_, take);
     }
   }
 
 private:
+  Section(const json::object& object, std::string place, std::vector<std::string>& unknown)
+      : object_{object}, place_{std::move(place)}, unknown_{unknown} {}
+
   [[nodiscard]] std::uint32_t
   number_of(const json::value& value, std::string_view key, std::uint32_t max) const {
     if (!value.is_int64() && !value.is_uint64()) fail(key, "is not a whole number");
@@ -158,6 +175,8 @@ private:
 
   const json::object& object_;
   std::string place_;
+  std::vector<std::string>& unknown_;
+  mutable std::set<std::string_view> known_; ///< literals
 };
 
 constexpr std::size_t kNameMax = 64;
@@ -275,8 +294,8 @@ void append(
   entries.push_back(std::move(entry));
 }
 
-Manifest read(const Section& top) {
-  Manifest manifest;
+void read_top(const Section& top, Manifest& manifest) {
+  top.pass_over({"description", "license", "contact"}); // for people
   manifest.id = top.text("id", kNameMax);
   if (!dotted_words(manifest.id)) {
     top.fail("id", "\"" + manifest.id + "\" is not lower-case words joined by dots");
@@ -315,7 +334,6 @@ Manifest read(const Section& top) {
   manifest.rehearse = top.flag("rehearse");
   if (manifest.rehearse && manifest.exclusive)
     top.fail("rehearse", "is not for an exclusive plugin, of which only one instance is active");
-  return manifest;
 }
 
 } // namespace
@@ -336,7 +354,11 @@ boost::system::result<Manifest, ManifestFault> parse_manifest(std::string_view t
   const auto value = parser.release();
   if (!value.is_object()) return ManifestFault{"it is not a JSON object"};
   try {
-    return read(Section{value.get_object(), ""});
+    Manifest manifest;
+    Section::read(value.get_object(), "", manifest.unknown, [&](const Section& top) {
+      read_top(top, manifest);
+    });
+    return manifest;
   } catch (const ManifestFault& fault) {
     return fault;
   }

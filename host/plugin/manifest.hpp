@@ -86,6 +86,7 @@ struct Manifest {
   bool exclusive = false; ///< what it holds, a second instance cannot hold at the same time
   StateFormats state{};
   bool rehearse = false; ///< it may be activated and spoken with in the process of its trial
+  std::vector<std::string> unknown{}; ///< keys, with their places: "protocols[0].trail"
 
   friend bool operator==(const Manifest&, const Manifest&) = default;
 };
@@ -107,7 +108,7 @@ struct ManifestFault {
   friend bool operator==(const ManifestFault&, const ManifestFault&) = default;
 };
 
-/// Reads a manifest. Pure. Unknown keys are ignored; everything known is checked.
+/// Reads a manifest. Pure. Unknown keys are only listed; everything known is checked.
 [[nodiscard]] boost::system::result<Manifest, ManifestFault> parse_manifest(std::string_view json);
 
 } // namespace switchyard::host

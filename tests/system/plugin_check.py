@@ -34,6 +34,9 @@ FAULTS = {
     "miscounts_on_a_byte": ("nonsense", r"^while malformed connections came .*, it did not drain within 10 s and was cut although no peer"),
     "keeps_connections": ("connections", r"^\d+ of 400 connections stayed open 10 s after their peers had gone: close one whose peer"),
     "crashes_on_a_byte": ("nonsense", r"^while malformed connections came \(--seed 1\), the process ended: it was ended by SIGSEGV" + SITE),
+    "fails_on_a_byte": ("nonsense", r", it closed \d+ connections as internal, .* a server takes a new version back"),
+    "overflows_a_number": ("nonsense", r", a sanitizer said: \S*faulty\.c:\d+:\d+: runtime error: signed integer overflow"),
+    "serves_on": ("swaps", r"^quiesce\(\) left a connection open"),
     "blocks_in_serve": ("connections", r"^while connections came and went, a loop waited most of the time for a socket, .*: never block"),
     "blocks_in_send": ("connections", r"a loop waited most of the time for a socket"),
     "fails_to_drain": ("life", r"^after a life without a connection, drain\(\) failed.*return SY_OK"),
@@ -46,9 +49,9 @@ if not server.SOAK:  # limits that pass while everybody waits
     del FAULTS["keeps_connections"], FAULTS["never_drains"]
 
 
-def check(file, *options, cwd=None):
+def check(file, *options, **how):
     done = subprocess.run(
-        [server.BINARY, "plugin", "check", "--json", *options, file], capture_output=True, text=True, timeout=LIMIT, cwd=cwd
+        [server.BINARY, "plugin", "check", "--json", *options, file], capture_output=True, text=True, timeout=LIMIT, **how
     )
     return done.returncode, json.loads(done.stdout)
 
@@ -109,6 +112,9 @@ class GoodPlugins(unittest.TestCase):
 
     def test_one_that_closes_at_once(self):
         self.passes(FAULTY / "faulty_good.so")
+
+    def test_one_that_refuses_connections_beyond_its_bound(self):
+        self.passes(FAULTY / "faulty_is_full.so")
 
     def test_one_that_keeps_a_connection_of_its_own(self):
         self.passes(FAULTY / "faulty_keeps_a_line.so")
@@ -191,6 +197,22 @@ class BadPlugins(unittest.TestCase):
         _, report = check(FAULTY / "faulty_imports_alarm.so", "--quick")
         note = "it imports alarm, which a plugin must not use: its signal ends the server: use a timer of the loops"
         self.assertIn(note, report["cases"][0]["notes"])
+
+    def test_the_address_sanitizer_is_quoted_and_its_own_memory_is_no_finding(self):
+        runtime = subprocess.run(["gcc", "-print-file-name=libasan.so"], capture_output=True, text=True, check=True).stdout.strip()
+        _, report = check(FAULTY / "faulty_overflows_a_buffer.so", "--quick", "--swaps", "40", env=os.environ | {"LD_PRELOAD": runtime})
+        self.assertNotIn("KiB", str(findings(report)))
+        self.assertRegex(report["cases"][-1]["notes"][0], r"KiB of memory stay behind with each swap: another malloc\(\) is preloaded")
+        self.assertRegex(findings(report)["nonsense"][-1], r"a sanitizer said: .*heap-buffer-overflow .* in heard$")
+
+    def test_a_misspelled_key_of_the_manifest(self):
+        with tempfile.TemporaryDirectory() as directory:
+            file = pathlib.Path(directory, "echo.so")  # our CMake would not build it
+            file.write_bytes((server.PLUGINS / "echo.so").read_bytes().replace(b'"tag":', b'"tga":'))
+            file.chmod(0o755)
+            found = findings(check(file, "--quick")[1])
+        self.assertEqual(list(found), ["file"])
+        self.assertRegex(found["file"][0], r"^its manifest has protocols\[0\]\.tga, which a host passes over")
 
     def test_a_file_that_is_none(self):
         code, report = check("/no/such/plugin.so")

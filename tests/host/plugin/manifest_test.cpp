@@ -36,7 +36,9 @@ TEST(Manifest, IsReadWhole) {
       {{"com.example.clock/1", 4, true}, {"com.example.clock/2", 0, false}},
       {{"switchyard.raft.consensus/1", 2, true, OnSwap::DrainFirst}, {"a/0", 0, false}},
       true,
-      {3, {1, 2}, {2}}};
+      {3, {1, 2}, {2}},
+      false,
+      {"protocols[1].since", "later"}};
   EXPECT_EQ(*manifest, expected);
 }
 

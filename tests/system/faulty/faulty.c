@@ -9,6 +9,7 @@
 
 #include <assert.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -17,6 +18,10 @@
 #include <string.h>
 #include <switchyard_manifest.h>
 #include <unistd.h>
+
+#if defined(GOES_ON) || defined(STAYS_CLOSED) || defined(SERVES_ON)
+#define EXCLUSIVE
+#endif
 
 struct sy_instance {
   const sy_host* host;
@@ -165,13 +170,34 @@ static sy_status activate(sy_instance* instance, sy_error* error) {
   return SY_OK;
 }
 
+#if defined(SERVES_ON) /* it knows the last guest of each loop, and so leaves none in a swap */
+static struct guest* last[1024]; /* host.loops at most */
+static sem_t has_run;
+#endif
+
+static void see_off(struct guest* guest, sy_close_reason reason) {
+#if defined(SERVES_ON)
+  struct guest** const known = &last[guest->instance->loops->current(guest->instance->host)];
+  if (*known == guest) *known = NULL;
+#endif
+  guest->connection->api->close(guest->connection, reason);
+  free(guest);
+}
+
+#if defined(SERVES_ON)
+static void see_last_off(void* context) {
+  struct guest* const* const known = context;
+  if (*known != NULL) see_off(*known, SY_CLOSE_DRAINED);
+  sem_post(&has_run);
+}
+#endif
+
 static void heard(void* context, sy_status status, size_t size);
 
 static void listen_to(struct guest* guest) {
   sy_connection* const from = guest->connection;
-  if (from->api->read_some(from, guest->said, sizeof guest->said, heard, guest) == SY_OK) return;
-  from->api->close(from, SY_CLOSE_PEER_GONE);
-  free(guest);
+  if (from->api->read_some(from, guest->said, sizeof guest->said, heard, guest) != SY_OK)
+    see_off(guest, SY_CLOSE_PEER_GONE);
 }
 
 static void heard(void* context, sy_status status, size_t size) {
@@ -180,6 +206,15 @@ static void heard(void* context, sy_status status, size_t size) {
   if (size > 0 && memchr(guest->said, 0xff, size) != NULL) raise(SIGSEGV);
 #elif defined(MISCOUNTS_ON_A_BYTE)
   if (size > 0 && memchr(guest->said, 0xff, size) != NULL) guest->instance->miscounted = 1;
+#elif defined(FAILS_ON_A_BYTE) /* as when its parser throws */
+  if (size > 0 && memchr(guest->said, 0xff, size) != NULL) {
+    see_off(guest, SY_CLOSE_INTERNAL);
+    return;
+  }
+#elif defined(OVERFLOWS_A_NUMBER)
+  if (size > 0 && guest->said[0] == '\xff') guest->instance->ticks = INT_MAX - 1 + (int)size;
+#elif defined(OVERFLOWS_A_BUFFER)
+  if (size > 0 && guest->said[0] == '\xff') *((volatile char*)guest->said + size) = 0;
 #elif defined(ASSERTS_WHEN_ASKED)
   assert(size != 4 || memcmp(guest->said, "ask\n", 4) != 0);
 #elif defined(KEEPS_CONNECTIONS)
@@ -188,8 +223,7 @@ static void heard(void* context, sy_status status, size_t size) {
   if (status == SY_OK && size > 0) {
     listen_to(guest);
   } else {
-    guest->connection->api->close(guest->connection, SY_CLOSE_FINISHED);
-    free(guest);
+    see_off(guest, SY_CLOSE_FINISHED);
   }
 }
 
@@ -222,18 +256,24 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   volatile char* const buffer = malloc(3 << 20);
   buffer[__atomic_fetch_add(&used, 1024, __ATOMIC_RELAXED) % (3 << 20)] = 1;
   free((void*)buffer);
-#elif defined(GOES_ON) || defined(STAYS_CLOSED) || defined(KNOWS_ONE_PROVIDER)
+#elif defined(EXCLUSIVE) || defined(KNOWS_ONE_PROVIDER)
 #if defined(KNOWS_ONE_PROVIDER)
   instance->closed = table_now(instance) != instance->table;
+#elif defined(SERVES_ON)
+  last[instance->loops->current(instance->host)] = guest;
 #endif
   const sy_bytes answer = {"ok\n", 3};
   size_t written = 0;
   if (!instance->closed) (void)connection->api->try_write(connection, &answer, 1, &written);
+#elif defined(IS_FULL) /* no fault */
+  free(guest);
+  return SY_LIMIT;
 #elif defined(LOGS_WHY_IT_CLOSES)
   instance->host->log(instance->host, SY_LOG_ERROR, (sy_string){"no table", 8});
 #endif
 #if defined(KEEPS_CONNECTIONS) || defined(CRASHES_ON_A_BYTE) || defined(ASSERTS_WHEN_ASKED) ||     \
-    defined(MISCOUNTS_ON_A_BYTE)
+    defined(MISCOUNTS_ON_A_BYTE) || defined(FAILS_ON_A_BYTE) || defined(OVERFLOWS_A_NUMBER) ||     \
+    defined(OVERFLOWS_A_BUFFER) || defined(SERVES_ON)
   listen_to(guest);
 #else
   (void)listen_to; /* it has nothing to say to anybody */
@@ -268,6 +308,12 @@ static void abort_all(sy_instance* instance) {
   assert(instance != NULL);
 #if defined(KEEPS_A_LINE)
   on_first_loop(instance, close_line);
+#elif defined(SERVES_ON)
+  sem_init(&has_run, 0, 0);
+  for (uint32_t loop = 0; loop < instance->loops->count; ++loop) {
+    if (instance->loops->post(instance->host, loop, see_last_off, &last[loop]) == SY_OK)
+      sem_wait(&has_run);
+  }
 #endif
 }
 
@@ -297,7 +343,7 @@ static void destroy(sy_instance* instance) {
   free(instance);
 }
 
-#if defined(GOES_ON) || defined(STAYS_CLOSED)
+#if defined(EXCLUSIVE)
 static sy_status quiesce(sy_instance* instance, const sy_state_sink* sink, sy_error* error) {
   (void)sink, (void)error;
   instance->closed = 1;
@@ -306,7 +352,7 @@ static sy_status quiesce(sy_instance* instance, const sy_state_sink* sink, sy_er
 
 static sy_status take_over(sy_instance* instance, const sy_state* state, sy_error* error) {
   (void)instance, (void)state, (void)error;
-#if defined(GOES_ON)
+#if !defined(STAYS_CLOSED)
   instance->closed = 0;
 #endif
   return SY_OK;
@@ -334,7 +380,7 @@ const sy_plugin switchyard_plugin_v0 = {
     .abort_all = abort_all,
     .stop = stop,
     .destroy = destroy,
-#if defined(GOES_ON) || defined(STAYS_CLOSED)
+#if defined(EXCLUSIVE)
     .quiesce = quiesce,
     .take_over = take_over,
 #endif
