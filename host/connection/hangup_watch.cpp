@@ -1,4 +1,5 @@
 #include <host/connection/hangup_watch.hpp>
+#include <host/connection/last_descriptors.hpp>
 #include <host/connection/owner.hpp>
 
 #include <sys/epoll.h>
@@ -36,7 +37,7 @@ bool HangupWatch::add(
   epoll_event event{};
   event.events = EPOLLET; // EPOLLHUP and EPOLLERR come unasked
   event.data.u64 = id;
-  if (::epoll_ctl(set_, EPOLL_CTL_ADD, duplicate, &event) != 0) {
+  if (is_among_the_last(duplicate) || ::epoll_ctl(set_, EPOLL_CTL_ADD, duplicate, &event) != 0) {
     ::close(duplicate);
     return false;
   }

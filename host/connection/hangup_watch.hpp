@@ -31,7 +31,7 @@ public:
   HangupWatch& operator=(const HangupWatch&) = delete;
 
   /// Watches connection `id` behind `socket`; `slot` and `place` are given back when it ends.
-  /// False, and nothing is taken, when no descriptor is left.
+  /// False, and nothing is taken, when no descriptor can be spared.
   [[nodiscard]] bool
   add(std::uint64_t id, int socket, ConnectionLimit::Slot& slot, PluginPlace& place);
 

@@ -1,3 +1,4 @@
+#include <host/connection/last_descriptors.hpp>
 #include <host/isolate/lane.hpp>
 #include <host/services/instance_services.hpp>
 
@@ -167,7 +168,7 @@ sy_status Lane::take(std::uint32_t protocol, Connection& connection) {
     connection.close(CloseReason::Limit); // no refusal: that is held against the plugin
     return SY_OK;
   }
-  if (waiting_.size() >= kWaitingMax) return SY_BUSY;
+  if (!channel_ && waiting_.size() >= kWaitingMax) return SY_BUSY;
   waiting_.push_back(std::move(taken));
   if (channel_ && !pushing_) send_waiting();
   if (waiting_.size() == 1) expire();
@@ -204,11 +205,14 @@ void Lane::send_waiting() {
 Channel::Sent Lane::send(Waiting& waiting) const {
   if (!waiting.passed.tls) return channel_->send(waiting.passed, waiting.connection->socket());
   std::array<int, 2> ends{-1, -1};
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
-    return channel_->send(waiting.passed); // which is answered as one that could not be received
-  waiting.inner = FileDescriptor{ends[0]};
-  waiting.theirs = FileDescriptor{ends[1]};
-  return channel_->send(waiting.passed, ends[1]);
+  const auto paired =
+      ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) == 0;
+  waiting.inner = FileDescriptor{paired ? ends[0] : -1};
+  waiting.theirs = FileDescriptor{paired ? ends[1] : -1};
+  if (paired && !is_among_the_last(ends[1])) return channel_->send(waiting.passed, ends[1]);
+  waiting.inner = {};
+  waiting.theirs = {};
+  return channel_->send(waiting.passed); // which is answered as one that could not be received
 }
 
 /// From here on the process has it.
@@ -219,10 +223,11 @@ void Lane::taken(Waiting sent) {
 
 /// Copies between the wire, whose TLS stays here, and the process.
 void Lane::carry(Waiting sent) {
-  if (!sent.inner.open()) return refuse(*sent.connection);
+  // What the server lacks is no error of the plugin.
+  if (!sent.inner.open()) return sent.connection->close(CloseReason::AtCapacity);
   const auto uncounted = owner_.next_trial_id(); // the client's connection is counted
   const auto inner = Connection::open(owner_, std::move(sent.inner).release(), {}, uncounted);
-  if (!inner) return refuse(*sent.connection);
+  if (!inner) return sent.connection->close(CloseReason::AtCapacity);
   (*inner)->set_within_process(); // as if: the other end is not far
   auto carried = std::make_unique<Carried>(Carried{
       *this, sent.passed.id, nullptr, std::move(sent.theirs), sent.connection->release_slot()});
@@ -267,11 +272,6 @@ void Lane::when_carried(std::function<void()> done) {
   give_up_untaken(); // it may also have taken some of which this has not heard
   if (carried_.empty()) return done();
   carried_out_ = std::move(done);
-}
-
-void Lane::refuse(Connection& connection) {
-  count_error(services_, connection.id());
-  connection.close(CloseReason::Refused);
 }
 
 /// Gives up those that have waited for too long, and comes back for the next one.

@@ -28,7 +28,7 @@ struct InstanceServices;
 /// While there is no process they wait. On its loop.
 class Lane : public std::enable_shared_from_this<Lane> {
 public:
-  /// How many wait at most.
+  /// How many wait at most while there is no process; else as many as the server takes.
   static constexpr std::size_t kWaitingMax = 1'024;
 
   /// What a process is ended for.
@@ -103,7 +103,6 @@ private:
   void taken(Waiting sent);
   void carry(Waiting sent);
   void ended(const PassedEnded& ended);
-  void refuse(Connection& connection);
   void wait_anew();
   void expire();
   void watch(int looks_left);

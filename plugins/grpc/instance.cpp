@@ -188,7 +188,11 @@ sy_status Instance::walk(
 sy_status Instance::hand_over(
     Server& server, switchyard::Connection& offered, const sy_connection_info& info) {
   sy_descriptor descriptor{};
-  if (const auto error = offered.detach(descriptor)) return error.value();
+  if (const auto error = offered.detach(descriptor)) {
+    if (error.value() != SY_LIMIT) return error.value();
+    offered.close(SY_CLOSE_LIMIT); // no refusal, as in walk()
+    return SY_OK;
+  }
   if (descriptor.read_ahead.size != 0) { // gRPC's core takes a socket as it is
     host_.log(SY_LOG_ERROR, "a host that has read ahead cannot serve direct_listeners");
     ::close(descriptor.descriptor);
