@@ -512,7 +512,7 @@ boost::system::result<Config, ConfigError> load(const std::string& file) {
   if (!text) return text.error();
   auto config = parse(*text, file);
   if (!config) return config;
-  auto problems = among_kept_copies(*config);
+  auto problems = among_the_copies(*config);
   if (problems.empty()) return config;
   return ConfigError{file, std::move(problems)};
 }

@@ -16,7 +16,7 @@ namespace switchyard::host {
 [[nodiscard]] boost::system::result<Config, ConfigError>
 parse(std::string_view text, const std::string& file);
 
-/// Reads `file` (at most 1 MiB) and parses it; refuses also what among_kept_copies() finds.
+/// Reads `file` (at most 1 MiB) and parses it; refuses also what among_the_copies() finds.
 [[nodiscard]] boost::system::result<Config, ConfigError> load(const std::string& file);
 
 /// What `[host]` says in a file that load() refuses, as far as it can be read: enough to find the

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fnmatch.h>
 #include <span>
 #include <system_error>
 #include <utility>
@@ -172,17 +173,24 @@ void check_rules(const Config& config, std::vector<Problem>& problems) {
   check_plugins(config.plugins, problems);
 }
 
-std::vector<Problem> among_kept_copies(const Config& config) {
+std::vector<Problem> among_the_copies(const Config& config) {
   namespace fs = std::filesystem;
   std::vector<Problem> problems;
-  const auto kept = config.host.data_dir + "/kept";
   for (const auto& plugin : config.plugins) {
     const fs::path library{plugin.library};
     const auto directory =
         library.has_parent_path() ? library.parent_path() : fs::path{config.host.plugin_dir};
-    if (std::error_code missing; !fs::equivalent(directory, kept, missing)) continue;
+    const auto is_in = [&](const char* name) {
+      std::error_code missing;
+      return fs::equivalent(directory, fs::path{config.host.data_dir} / name, missing);
+    };
+    // In `plugins` the server removes only what is named as it names a copy (plugin/staging.hpp).
+    const bool is_copy = ::fnmatch("*-g[0-9]*.so", library.filename().c_str(), 0) == 0;
+    if (!is_in("kept") && !(is_in("plugins") && is_copy)) continue;
     Report{problems, plugin.place, "plugin." + plugin.name}(
-        "library", "is in " + kept + ", which the server tidies; copy it elsewhere, and name that");
+        "library",
+        "is in " + directory.native() +
+            ", which the server tidies; copy it elsewhere, and name that");
   }
   return problems;
 }

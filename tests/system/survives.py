@@ -470,8 +470,9 @@ class Swapped(VersionCase):
         process = self.start()
         self.swap(self.other)
         copy = next((self.directory / "data/kept").iterdir())
-        self.write(library=copy)
-        self.assertIn("which the server tidies", self.ask("reload", "--discard", expected=1))
+        for library in (self.plugin()["staged"], copy):
+            self.write(library=library)
+            self.assertIn("which the server tidies", self.ask("reload", "--discard", expected=1))
         process.stop()
         for word in ("check", "serve"):
             self.assertIn("which the server tidies", command(word, "--config", self.file, expected=1))
