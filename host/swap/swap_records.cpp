@@ -210,7 +210,8 @@ void SwapRecords::add_way_out(const Config& config, std::vector<std::string>& pr
     caution += "; but " + plugin.name + " was swapped one way, and needs its data of before then";
   }
   const auto of_a_plugin = [](const std::string& problem) { // on a full disk no other would start
-    return problem.starts_with("plugin ") && !problem.ends_with(error_text(ENOSPC));
+    return problem.starts_with("plugin ") && !problem.ends_with(error_text(ENOSPC)) &&
+           !problem.ends_with(error_text(EDQUOT));
   };
   if (names.empty() || std::ranges::none_of(problems, of_a_plugin)) return;
   problems.push_back(

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cerrno>
+
 namespace switchyard::host {
 namespace {
 
@@ -30,6 +32,20 @@ TEST(SwapRecords, AreReadAsTheyWereWritten) {
   ASSERT_TRUE(read) << read.error();
   EXPECT_EQ(*read, records);
   EXPECT_EQ(parse_swap_records("{\"plugins\":{}}")->size(), 0U);
+}
+
+TEST(SwapRecords, AreNotBlamedForAFullDisk) {
+  const auto records = SwapRecords::open("/no/such/directory");
+  Config config;
+  auto& plugin = config.plugins.emplace_back();
+  plugin.name = "a";
+  plugin.swapped = "/d/kept/a-2.so";
+  for (const auto& [error, sentences] : {std::pair{EIO, 2U}, {ENOSPC, 1U}, {EDQUOT, 1U}}) {
+    std::vector problems{
+        refuse(RefusalCode::StagingFailed, "a", {"a.so", "/d/plugins", error_text(error)}).text};
+    records->add_way_out(config, problems);
+    EXPECT_EQ(problems.size(), sentences) << error;
+  }
 }
 
 TEST(SwapRecords, AreWholeOrRefused) {
