@@ -272,7 +272,11 @@ std::uint64_t Served::connections_left(std::chrono::milliseconds limit) const {
 std::uint64_t Served::closed_as_internal() const {
   const auto status = ask(directory_ + "/data/control.sock", {{"command", "status"}}, kReadyLimit);
   if (!status || !status->contains("connections")) return 0; // it has gone, which is seen elsewhere
-  return status->at("connections").at("closed").at("internal").to_number<std::uint64_t>();
+  const auto refused =
+      status->at("connections").at("closed").at("refused").to_number<std::uint64_t>();
+  const auto asked = plugin();
+  const auto errors = asked.contains("errors") ? asked.at("errors").to_number<std::uint64_t>() : 0;
+  return errors - std::min(errors, refused);
 }
 
 void Served::signal(int number) const {

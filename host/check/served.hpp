@@ -89,7 +89,7 @@ public:
   /// Waits, at most `limit`, until it has no connection open any more; how many are left.
   [[nodiscard]] std::uint64_t connections_left(std::chrono::milliseconds limit) const;
 
-  /// How many connections have ended with SY_CLOSE_INTERNAL since it was started.
+  /// How many connections of clients the generation that serves has closed with SY_CLOSE_INTERNAL.
   [[nodiscard]] std::uint64_t closed_as_internal() const;
 
   /// Waits, at most `limit`, until it has taken a signal: two of a kind before that are one.

@@ -23,6 +23,7 @@ constexpr std::size_t kRetainedTold = 3;        ///< generations; then there is 
 constexpr std::size_t kRetainedInRust = 15;     ///< which is no finding: as many as a server takes
 constexpr auto kLeaveLimit = 40s;
 constexpr auto kAnswerLimit = 10s;
+constexpr auto kGoodbyeLimit = 2s;
 constexpr int kAfterProvidersMs = 300; ///< for its threads and timers to call them
 
 /// How many of `plugin`, as Served::plugin() tells it, are in one of `states`. None when the server
@@ -178,10 +179,11 @@ void hand_back(const PluginCheck& trial, const Examined& plugin, CaseResult& res
   static_cast<void>(served->swap());
   const std::string when = "after a swap that had failed";
   if (judge_alive(*served, when, result)) return;
-  if (served->connections_left(kAnswerLimit) != 0) { // a swap that succeeds cuts them unseen
-    result.find(
-        "quiesce() left a connection open, on which it can acknowledge what the next generation "
-        "never hears of: end them all there");
+  // A swap that succeeds cuts them unseen. No finding: it may have said goodbye, and wait for that.
+  if (served->connections_left(kGoodbyeLimit) != 0) {
+    result.notes.emplace_back(
+        "a connection from before quiesce() was still open after it: unless the plugin only waits "
+        "for its peer to close, it can acknowledge there what the next generation never hears of");
   }
   across.clear();
   if (served->plugin()["state"] != "serving" || answering(*served, plugin) < before) {
@@ -209,7 +211,7 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   result.did = std::to_string(done) + " swaps";
   if (result.verdict == Verdict::Found) return;
 
-  judge_errors(*served, "in " + result.did, result);
+  judge_errors(*served, "after " + result.did, result);
   auto after = served->settled(before);
   if (served->retained().empty()) {
     judge_swaps(*served, before, after, done - std::min(done, kWarm), result);

@@ -194,7 +194,7 @@ bool judge_alive(Served& served, const std::string& when, CaseResult& result) {
 
 void judge_errors(const Served& served, const std::string& when, CaseResult& result) {
   const auto count = served.closed_as_internal();
-  if (count == 0 || !served.forced().empty()) return; // what the host closes for it counts so, too
+  if (count == 0) return;
   result.find(with_errors(
       served,
       when + ", it closed " +

@@ -128,7 +128,7 @@ endfunction()
 switchyard_faulty(faulty/manifest.json good reuses_memory keeps_a_line logs_its_stop leaves_a_descriptor leaves_a_descriptor_each leaves_memory leaves_memory_each
   leaves_a_thread leaves_a_timer keeps_ticking never_drains fails_to_drain keeps_connections blocks_in_serve crashes_on_a_byte hangs_in_stop nodelete
   adopts_and_fails misses_its_backend miscounts_on_a_byte traps_in_activate
-  exits_in_stop fails_to_stop blocks_in_send imports_alarm fails_on_a_byte is_full)
+  exits_in_stop fails_to_stop blocks_in_send imports_alarm fails_on_a_byte is_full drops_its_own drops_what_it_inherits)
 file(READ faulty/manifest.json manifest)
 string(JSON user SET "${manifest}" requires "[{\"interface\": \"switchyard.netrpc.client/1\"}]")
 file(CONFIGURE OUTPUT ${faulty}/user.json CONTENT "${user}" @ONLY)
@@ -182,9 +182,9 @@ if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   set_property(TEST system:plugin_check APPEND PROPERTY ENVIRONMENT SWITCHYARD_FAULTY=${faulty})
   switchyard_faulty(faulty/manifest.json overflows_a_number overflows_a_buffer)
   target_compile_options(faulty_overflows_a_number PRIVATE -fsanitize=undefined)
-  target_link_options(faulty_overflows_a_number PRIVATE -fsanitize=undefined)
+  target_link_options(faulty_overflows_a_number PRIVATE -fsanitize=undefined -Wl,-z,undefs) # clang links no runtime to it
   target_compile_options(faulty_overflows_a_buffer PRIVATE -fsanitize=address)
-  target_link_options(faulty_overflows_a_buffer PRIVATE -fsanitize=address)
+  target_link_options(faulty_overflows_a_buffer PRIVATE -fsanitize=address -Wl,-z,undefs)
   add_library(shortage MODULE shortage/shortage.c)
   target_link_libraries(shortage PRIVATE switchyard_warnings)
   set_target_properties(shortage PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})

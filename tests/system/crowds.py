@@ -63,7 +63,7 @@ class Crowds(unittest.TestCase):
             crowd = [held.enter_context(wire.dial(server.address)) for _ in range(count)]
             for connection in crowd:
                 connection.sendall(bytes([STREAM]) + b"!")
-            settles(lambda: (seen := plugin(server))["connections"] + seen["errors"] == count)
+            self.assertTrue(settles(lambda: (seen := plugin(server))["connections"] + seen["errors"] == count))
             os.kill(pid, signal.SIGCONT)
             self.assertEqual(plugin(server)["errors"], 0)
             self.assertEqual({wire.read_exactly(connection, 1) for connection in crowd}, {b"!"})

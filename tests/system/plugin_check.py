@@ -35,8 +35,8 @@ FAULTS = {
     "keeps_connections": ("connections", r"^\d+ of 400 connections stayed open 10 s after their peers had gone: close one whose peer"),
     "crashes_on_a_byte": ("nonsense", r"^while malformed connections came \(--seed 1\), the process ended: it was ended by SIGSEGV" + SITE),
     "fails_on_a_byte": ("nonsense", r", it closed \d+ connections as internal, .* a server takes a new version back"),
+    "drops_what_it_inherits": ("swaps", r"^after 20 swaps, it closed .* as internal"),
     "overflows_a_number": ("nonsense", r", a sanitizer said: \S*faulty\.c:\d+:\d+: runtime error: signed integer overflow"),
-    "serves_on": ("swaps", r"^quiesce\(\) left a connection open"),
     "blocks_in_serve": ("connections", r"^while connections came and went, a loop waited most of the time for a socket, .*: never block"),
     "blocks_in_send": ("connections", r"a loop waited most of the time for a socket"),
     "fails_to_drain": ("life", r"^after a life without a connection, drain\(\) failed.*return SY_OK"),
@@ -115,6 +115,10 @@ class GoodPlugins(unittest.TestCase):
 
     def test_one_that_refuses_connections_beyond_its_bound(self):
         self.passes(FAULTY / "faulty_is_full.so")
+        self.passes(FAULTY / "faulty_is_full.so", "--isolated")
+
+    def test_one_that_drops_connections_of_its_own(self):
+        self.passes(FAULTY / "faulty_drops_its_own.so")
 
     def test_one_that_keeps_a_connection_of_its_own(self):
         self.passes(FAULTY / "faulty_keeps_a_line.so")
@@ -204,6 +208,11 @@ class BadPlugins(unittest.TestCase):
         self.assertNotIn("KiB", str(findings(report)))
         self.assertRegex(report["cases"][-1]["notes"][0], r"KiB of memory stay behind with each swap: another malloc\(\) is preloaded")
         self.assertRegex(findings(report)["nonsense"][-1], r"a sanitizer said: .*heap-buffer-overflow .* in heard$")
+
+    def test_a_connection_that_outlasts_quiesce_is_noted(self):
+        for version, notes in ("serves_on", 1), ("goes_on", 0):
+            _, report = check(FAULTY / f"faulty_{version}.so", "--quick", "--swaps", "1")
+            self.assertEqual(str(report["cases"][-1]["notes"]).count("from before quiesce() was still open"), notes)
 
     def test_a_misspelled_key_of_the_manifest(self):
         with tempfile.TemporaryDirectory() as directory:

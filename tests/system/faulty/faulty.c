@@ -3,6 +3,7 @@
 #include <switchyard/interfaces.h>
 #include <switchyard/loops.h>
 #include <switchyard/plugin.h>
+#include <switchyard/succession.h>
 
 #undef NDEBUG
 #include <sys/socket.h>
@@ -21,6 +22,9 @@
 
 #if defined(GOES_ON) || defined(STAYS_CLOSED) || defined(SERVES_ON)
 #define EXCLUSIVE
+#endif
+#if defined(SERVES_ON) || defined(DROPS_WHAT_IT_INHERITS)
+#define KNOWS_THE_LAST /* guest of each loop, and so leaves none in a swap */
 #endif
 
 struct sy_instance {
@@ -86,6 +90,15 @@ static void on_first_loop(sy_instance* instance, sy_callback run) {
 }
 #endif
 
+#if defined(DROPS_WHAT_IT_INHERITS)
+static sy_status
+inherit(void* context, uint32_t protocol, sy_connection* connection, sy_bytes state) {
+  (void)context, (void)protocol, (void)state;
+  connection->api->close(connection, SY_CLOSE_INTERNAL);
+  return SY_OK;
+}
+#endif
+
 static sy_status init(const sy_host* host, sy_string config, sy_instance** made, sy_error* error) {
   (void)config, (void)error, (void)run_on;
   *made = calloc(1, sizeof **made);
@@ -100,6 +113,9 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
 #elif defined(LEAVES_A_THREAD)
   pthread_t thread;
   if (pthread_create(&thread, NULL, run_on, NULL) != 0) return SY_INTERNAL;
+#elif defined(DROPS_WHAT_IT_INHERITS)
+  const sy_succession* const succession = host->service(host, SY_SUCCESSION);
+  if (succession != NULL) (void)succession->join(host, 1, inherit, NULL);
 #elif defined(IMPORTS_ALARM)
   alarm(0);
 #elif defined(MISSES_ITS_BACKEND)
@@ -170,13 +186,13 @@ static sy_status activate(sy_instance* instance, sy_error* error) {
   return SY_OK;
 }
 
-#if defined(SERVES_ON) /* it knows the last guest of each loop, and so leaves none in a swap */
+#if defined(KNOWS_THE_LAST)
 static struct guest* last[1024]; /* host.loops at most */
 static sem_t has_run;
 #endif
 
 static void see_off(struct guest* guest, sy_close_reason reason) {
-#if defined(SERVES_ON)
+#if defined(KNOWS_THE_LAST)
   struct guest** const known = &last[guest->instance->loops->current(guest->instance->host)];
   if (*known == guest) *known = NULL;
 #endif
@@ -184,11 +200,29 @@ static void see_off(struct guest* guest, sy_close_reason reason) {
   free(guest);
 }
 
-#if defined(SERVES_ON)
+#if defined(KNOWS_THE_LAST)
+/* To an heir, if it has one. */
 static void see_last_off(void* context) {
-  struct guest* const* const known = context;
-  if (*known != NULL) see_off(*known, SY_CLOSE_DRAINED);
+  struct guest** const known = context;
+  if (*known != NULL) {
+    const sy_host* const host = (*known)->instance->host;
+    const sy_succession* const succession = host->service(host, SY_SUCCESSION);
+    if (succession->pass_on(host, (*known)->connection, (sy_bytes){NULL, 0}) == SY_OK) {
+      free(*known);
+      *known = NULL;
+    } else {
+      see_off(*known, SY_CLOSE_DRAINED);
+    }
+  }
   sem_post(&has_run);
+}
+
+static void see_all_off(const sy_instance* instance) {
+  sem_init(&has_run, 0, 0);
+  for (uint32_t loop = 0; loop < instance->loops->count; ++loop) {
+    if (instance->loops->post(instance->host, loop, see_last_off, &last[loop]) == SY_OK)
+      sem_wait(&has_run);
+  }
 }
 #endif
 
@@ -265,9 +299,21 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   const sy_bytes answer = {"ok\n", 3};
   size_t written = 0;
   if (!instance->closed) (void)connection->api->try_write(connection, &answer, 1, &written);
-#elif defined(IS_FULL) /* no fault */
+#elif defined(DROPS_WHAT_IT_INHERITS) /* it does not read, which would be in the way of pass_on */
+  struct guest** const known = &last[instance->loops->current(instance->host)];
+  if (*known != NULL) see_off(*known, SY_CLOSE_LIMIT);
+  *known = guest;
+  return SY_OK;
+#elif defined(IS_FULL)                /* no fault */
   free(guest);
   return SY_LIMIT;
+#elif defined(DROPS_ITS_OWN) /* no fault: as the destructor in C++ does with one to a backend */
+  sy_connection* own = NULL;
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) != 0) return SY_INTERNAL;
+  if (instance->loops->adopt(instance->host, ends[0], &own) == SY_OK)
+    own->api->close(own, SY_CLOSE_INTERNAL);
+  close(ends[1]);
 #elif defined(LOGS_WHY_IT_CLOSES)
   instance->host->log(instance->host, SY_LOG_ERROR, (sy_string){"no table", 8});
 #endif
@@ -293,6 +339,8 @@ drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* contex
   (void)instance, (void)deadline;
 #if defined(KEEPS_A_LINE)
   on_first_loop(instance, close_line);
+#elif defined(DROPS_WHAT_IT_INHERITS)
+  see_all_off(instance);
 #endif
 #if defined(NEVER_DRAINS)
   (void)done, (void)context;
@@ -308,12 +356,8 @@ static void abort_all(sy_instance* instance) {
   assert(instance != NULL);
 #if defined(KEEPS_A_LINE)
   on_first_loop(instance, close_line);
-#elif defined(SERVES_ON)
-  sem_init(&has_run, 0, 0);
-  for (uint32_t loop = 0; loop < instance->loops->count; ++loop) {
-    if (instance->loops->post(instance->host, loop, see_last_off, &last[loop]) == SY_OK)
-      sem_wait(&has_run);
-  }
+#elif defined(KNOWS_THE_LAST)
+  see_all_off(instance);
 #endif
 }
 
