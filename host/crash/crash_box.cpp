@@ -169,8 +169,8 @@ void allow_exit() noexcept {
 
 void make_exit_a_crash() {
   goes_on = true;
-  static_cast<void>(
-      std::atexit(&refuse_exit)); // libc's own calls, as of err(3), pass by our exit()
+  // libc's own calls, as that of err(3), do not come to our exit().
+  static_cast<void>(std::atexit(&refuse_exit));
   static_cast<void>(std::at_quick_exit(&refuse_exit));
 }
 
