@@ -46,9 +46,11 @@ void add_check(CLI::App& parent, CheckOrder& wanted, std::function<ExitCode()>& 
       ->add_option(
           "--swaps", wanted.swaps, "How often it is replaced by itself [1000; 20 with --quick]")
       ->type_name("NUMBER")
+      ->transform(without_leading_zeros)
       ->check(CLI::Range(1, 1'000'000));
   check->add_option("--seed", wanted.seed, "What malformed connections say depends on it")
       ->type_name("NUMBER")
+      ->transform(without_leading_zeros)
       ->capture_default_str();
   check->add_flag_callback(
       "--isolated",
@@ -61,6 +63,12 @@ void add_check(CLI::App& parent, CheckOrder& wanted, std::function<ExitCode()>& 
 }
 
 } // namespace
+
+std::string without_leading_zeros(std::string number) {
+  while (number.size() > 1 && number[0] == '0' && number[1] != 'x')
+    number.erase(0, 1);
+  return number;
+}
 
 void add_json(CLI::App& command, Output& output) {
   command.add_flag_callback(

@@ -41,6 +41,9 @@ struct AuthorOrder {
 /// Gives `command` the flag --json; `output` outlives the parsing.
 void add_json(CLI::App& command, Output& output);
 
+/// For an option that takes a number: 010 is ten, where CLI11 would read it as octal.
+[[nodiscard]] std::string without_leading_zeros(std::string number);
+
 /// Of a command line that may not have been parsed as far as its --json.
 [[nodiscard]] Output output_asked_for(int argc, char** argv);
 

@@ -151,6 +151,7 @@ void add_swap(CLI::App& plugin, Order& order) {
                          wanted.canary,
                          "First give it this share of the new connections, and watch it")
                      ->type_name("PERCENT")
+                     ->transform(without_leading_zeros)
                      ->check(CLI::Range(1, 99).description(""));
   add_duration(
       *swap,
@@ -379,6 +380,7 @@ void add_cert(CLI::App& app, Order& order) {
   create->add_option("--dc", wanted.dc, "Datacenter")->type_name("NAME")->capture_default_str();
   create->add_option("--domain", wanted.domain, "Domain")->type_name("NAME")->capture_default_str();
   create->add_option("--days", wanted.days, "How long it is valid")
+      ->transform(without_leading_zeros)
       ->check(CLI::Range(1, 3650))
       ->capture_default_str();
   create
@@ -443,6 +445,7 @@ void add_proxy(CLI::App& app, Order& order) {
   add_proxy_tls(*proxy, wanted);
   proxy->add_option("--connections", wanted.connections, "How many may be open at once")
       ->type_name("NUMBER")
+      ->transform(without_leading_zeros)
       ->check(CLI::Range(1, 65'535))
       ->capture_default_str();
   add_duration(

@@ -91,7 +91,7 @@ class Usage(CommandLine):
         for arguments in (
             "", "srve", "serve --port 1", "plugin", "plugin why", "plugin list extra", "plugin swap", "plugin rollback", "plugin new", "plugin new a --lang go", "plugin new A", "plugin check", "plugin check a --with b={c", "cert", "status --config",
             "cert create --days 0", "cert create --days x", "serve status", "proxy", "proxy x", "peering", "peering read", "peering list x",
-            "plugin swap a --canary 0", "plugin swap a --canary 100", "plugin swap a --canary-for 1s", "plugin swap a --canary 5 --canary-for 0s",
+            "plugin swap a --canary 0", "plugin swap a --canary 100", "plugin swap a --canary 0100", "plugin swap a --canary-for 1s", "plugin swap a --canary 5 --canary-for 0s",
             "plugin command", "plugin command status", "plugin command a.", "plugin command .b", "plugin command cluster.recover", "plugin command plugin.swap", "plugin command peering.delete",
             "plugin command a.b {", "plugin command a.b 1", 'plugin command a.b {"command":"reload"}',
             "peering establish x token --wait soon", "peering delete x --wait -1s",
