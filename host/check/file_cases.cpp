@@ -1,5 +1,6 @@
 #include <host/check/cases.hpp>
 #include <host/check/verdicts.hpp>
+#include <host/file/absolute_path.hpp>
 #include <host/log/clean.hpp>
 #include <host/plugin/elf.hpp>
 #include <host/plugin/probe.hpp>
@@ -77,7 +78,7 @@ std::vector<std::array<std::string, 2>> strange_configurations() {
 } // namespace
 
 std::optional<Examined> examine_file(const PluginCheck& trial, CaseResult& result) {
-  const auto path = absolute(trial.file);
+  const auto path = absolute_path(trial.file).native();
   const auto name = fs::path{path}.filename().string();
   auto staging = StagingDirectory::temporary();
   if (!staging) {
@@ -128,7 +129,7 @@ std::optional<Examined> examine_file(const PluginCheck& trial, CaseResult& resul
 }
 
 void try_configurations(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
-  const auto path = absolute(trial.file);
+  const auto path = absolute_path(trial.file).native();
   const auto name = fs::path{path}.filename().string();
   auto staging = StagingDirectory::temporary();
   if (!staging) return result.find(staging.error().text);

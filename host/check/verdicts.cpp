@@ -1,17 +1,16 @@
 #include <host/check/verdicts.hpp>
+#include <host/file/absolute_path.hpp>
 
 #include <boost/algorithm/string/erase.hpp>
 #include <boost/algorithm/string/replace.hpp>
 
 #include <algorithm>
 #include <csignal>
-#include <filesystem>
 #include <map>
 #include <optional>
 
 namespace switchyard::host {
 
-namespace fs = std::filesystem;
 using namespace std::chrono_literals;
 
 namespace {
@@ -100,19 +99,13 @@ void judge_retained(const Served& served, const Examined& plugin, CaseResult& re
 
 } // namespace
 
-std::string absolute(const std::string& file) {
-  std::error_code unknown;
-  const auto path = fs::absolute(file, unknown);
-  return unknown ? file : path.lexically_normal().string();
-}
-
 ServedPlugin served_plugin(const PluginCheck& trial, const Examined& plugin) {
-  ServedPlugin served{.file = absolute(trial.file), .config = trial.config};
+  ServedPlugin served{.file = absolute_path(trial.file), .config = trial.config};
   served.isolation = trial.isolation;
   for (const auto& other : trial.with) { // FILE or FILE=JSON
     const auto end = std::min(other.find("={"), other.size());
     served.with.push_back(
-        {absolute(other.substr(0, end)), end == other.size() ? "{}" : other.substr(end + 1)});
+        {absolute_path(other.substr(0, end)), end == other.size() ? "{}" : other.substr(end + 1)});
   }
   for (const auto& protocol : plugin.manifest.protocols)
     served.protocols.push_back(protocol.name);

@@ -7,9 +7,6 @@
 
 namespace switchyard::host {
 
-/// `file` as a process in any directory finds it.
-[[nodiscard]] std::string absolute(const std::string& file);
-
 /// What a server is to serve for `trial`.
 [[nodiscard]] ServedPlugin served_plugin(const PluginCheck& trial, const Examined& plugin);
 

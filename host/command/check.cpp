@@ -3,6 +3,7 @@
 
 #include <host/config/parse.hpp>
 #include <host/config/rules.hpp>
+#include <host/file/absolute_path.hpp>
 #include <host/listen/acceptor.hpp>
 #include <host/listen/endpoint.hpp>
 #include <host/tls/contexts.hpp>
@@ -33,7 +34,7 @@ std::vector<std::string> places_missing(const HostConfig& host) {
   namespace fs = std::filesystem;
   std::vector<std::string> sentences;
   std::error_code unknown;
-  const auto data_dir = fs::absolute(host.data_dir, unknown).lexically_normal() / "";
+  const auto data_dir = absolute_path(host.data_dir) / "";
   auto there = data_dir;
   while (!fs::exists(there, unknown) && there.has_relative_path())
     there = there.parent_path();
@@ -42,8 +43,7 @@ std::vector<std::string> places_missing(const HostConfig& host) {
         "host.data_dir is not there, and this user cannot make it in " + there.native() + ": " +
         why);
   }
-  const auto of_socket =
-      fs::absolute(control_socket(host), unknown).lexically_normal().remove_filename();
+  const auto of_socket = absolute_path(control_socket(host)).remove_filename();
   const bool made = data_dir.native().starts_with(of_socket.native());
   if (made && !fs::exists(of_socket, unknown)) return sentences;
   if (const auto why = why_unwritable(of_socket); !why.empty()) {

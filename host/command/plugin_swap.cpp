@@ -2,11 +2,11 @@
 #include "server_answer.hpp"
 #include "status_text.hpp"
 
+#include <host/file/absolute_path.hpp>
 #include <host/json/member.hpp>
 
 #include <boost/json/object.hpp>
 
-#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <functional>
@@ -21,13 +21,7 @@ namespace {
 
 /// A path as the server, whose working directory is another, finds it; a bare name stays one.
 std::string as_the_server_finds_it(const std::string& file) {
-  if (file.find('/') == std::string::npos) return file;
-  std::error_code unknown;
-  const auto path = std::filesystem::absolute(file, unknown);
-  if (unknown) return file;
-  // Behind a symbolic link ".." is not what it looks like.
-  const auto climbs = std::ranges::find(path, "..") != path.end();
-  return (climbs ? path : path.lexically_normal()).string();
+  return file.find('/') == std::string::npos ? file : absolute_path(file).native();
 }
 
 /// A fix that lies here is not to look as if it were in service.

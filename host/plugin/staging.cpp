@@ -1,3 +1,4 @@
+#include <host/file/absolute_path.hpp>
 #include <host/file/new_file.hpp>
 #include <host/file/read_directory.hpp>
 #include <host/file/trusted_user.hpp>
@@ -94,8 +95,7 @@ void remove_leftovers(const std::string& directory) {
 }
 
 std::string staging_path(const std::string& data_dir) {
-  std::error_code ec;
-  return (fs::absolute(data_dir, ec) / "plugins").lexically_normal().native();
+  return (absolute_path(data_dir) / "plugins").native();
 }
 
 /// The directory above `path`: whoever may rename that can put other bytes in the place of those

@@ -1,3 +1,4 @@
+#include <host/file/absolute_path.hpp>
 #include <host/file/new_file.hpp>
 #include <host/file/read_file.hpp>
 #include <host/file/trusted_user.hpp>
@@ -10,7 +11,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <filesystem>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
@@ -18,7 +18,6 @@
 
 namespace switchyard::host {
 
-namespace fs = std::filesystem;
 namespace json = boost::json;
 
 namespace {
@@ -89,8 +88,7 @@ std::optional<std::string> SwapRecords::of_a_stranger(const std::string& data_di
 }
 
 boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::string& data_dir) {
-  std::error_code ec;
-  SwapRecords opened{fs::absolute(data_dir, ec).lexically_normal().native()};
+  SwapRecords opened{absolute_path(data_dir).native()};
   if (auto foreign = of_a_stranger(opened.data_dir_, ::geteuid())) return *std::move(foreign);
   const auto file = opened.data_dir_ + "/swapped.json";
   const auto text = read_file(file);

@@ -456,6 +456,17 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], after)
         process.stop()
 
+    def test_is_kept_in_a_data_dir_that_is_named_from_behind_a_link(self):
+        (self.directory / "deep/down").mkdir(parents=True)
+        (self.directory / "link").symlink_to("deep/down")
+        self.socket = self.directory / "deep/data/control.sock"
+        self.write(host={"data_dir": f"{self.directory}/link/../data"})
+        process = self.start()
+        self.swap(self.other)
+        process.stop()
+        self.assertTrue((self.directory / "deep/data/swapped.json").exists())
+        self.assertFalse((self.directory / "data").exists())
+
     def test_is_what_check_judges(self):
         process = self.start()
         self.swap(self.other)
