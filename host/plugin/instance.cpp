@@ -687,6 +687,10 @@ std::string Instance::signature() const {
   return state_->file ? state_->file->signature() : std::string{};
 }
 
+std::string Instance::bytes_if_removed() const {
+  return state_->file ? state_->file->bytes_if_removed() : std::string{};
+}
+
 std::uint32_t Instance::generation() const noexcept {
   return state_->generation;
 }

@@ -253,9 +253,10 @@ public:
   [[nodiscard]] const PluginOrigin& origin() const noexcept;
   [[nodiscard]] const std::string& name() const noexcept;    ///< in plugins.toml
   [[nodiscard]] const std::string& library() const noexcept; ///< path of the source file
-  [[nodiscard]] std::string staged() const;    ///< path of the copy while there is one
-  [[nodiscard]] std::string sha256() const;    ///< of the copy, in hex
-  [[nodiscard]] std::string signature() const; ///< that came beside the source; empty: none
+  [[nodiscard]] std::string staged() const;           ///< path of the copy while there is one
+  [[nodiscard]] std::string sha256() const;           ///< of the copy, in hex
+  [[nodiscard]] std::string signature() const;        ///< that came beside the source; empty: none
+  [[nodiscard]] std::string bytes_if_removed() const; ///< of the copy, as StagedFile says
   [[nodiscard]] std::uint32_t generation() const noexcept; ///< from 1; 0 before staging
   [[nodiscard]] const Manifest* manifest() const noexcept; ///< null before Verified
 

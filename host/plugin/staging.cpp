@@ -43,6 +43,15 @@ bool has_name(const FileDescriptor& file) {
   return ::fstat(file.get(), &found) == 0 && found.st_nlink != 0;
 }
 
+bool is_at(const FileDescriptor& file, const std::string& path) {
+  struct stat held {};
+
+  struct stat named {};
+
+  return ::fstat(file.get(), &held) == 0 && ::lstat(path.c_str(), &named) == 0 &&
+         held.st_dev == named.st_dev && held.st_ino == named.st_ino;
+}
+
 /// A name in `directory` that nobody has taken, and its file.
 std::pair<FileDescriptor, std::string> make_file(const std::string& directory) {
   static std::atomic<unsigned> number{0};
@@ -149,6 +158,13 @@ judge_staging(const std::string& path, uid_t owner, std::string_view plugin = {}
 
 StagedFile::~StagedFile() {
   if (file_.open() && !kept_) ::unlink(path_.c_str());
+}
+
+std::string StagedFile::bytes_if_removed() const {
+  if (is_at(file_, path_)) return {};
+  std::string bytes(size_, '\0');
+  const auto got = ::pread(file_.get(), bytes.data(), bytes.size(), 0);
+  return std::cmp_equal(got, size_) ? std::move(bytes) : std::string{};
 }
 
 boost::system::result<std::uint32_t>

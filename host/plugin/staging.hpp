@@ -30,6 +30,10 @@ public:
 
   [[nodiscard]] std::uint64_t size() const noexcept { return size_; }
 
+  /// All of it once it is not at path() any more, as when somebody has tidied data_dir. Else, or
+  /// when it cannot be read, nothing.
+  [[nodiscard]] std::string bytes_if_removed() const;
+
   /// The last that it was given; empty: none.
   [[nodiscard]] const std::string& signature() const noexcept { return signature_; }
 

@@ -50,7 +50,7 @@ std::string KeptCopies::find(const std::string& copy) const {
 std::string KeptCopies::owe(const Instance& generation) {
   auto copy =
       directory_ + '/' + generation.name() + '-' + generation.sha256().substr(0, 16) + ".so";
-  owed_[copy] = {generation.staged(), generation.signature()};
+  owed_[copy] = {generation.staged(), generation.bytes_if_removed(), generation.signature()};
   return copy;
 }
 
@@ -85,8 +85,11 @@ KeptCopies::Made KeptCopies::make() {
 int KeptCopies::make(const std::string& copy, const Original& original) const {
   if (::mkdir(directory_.c_str(), 0700) != 0 && errno != EEXIST) return errno;
   if (!is_ours(directory_)) return EPERM;
-  // One that is there from before may have been damaged since; it has to do when there is no other.
-  if (std::error_code none; !fs::equivalent(original.staged, copy, none)) {
+  if (!original.bytes.empty()) {
+    const auto written = write_file(copy, original.bytes, 0500, Existing::Replace);
+    if (!written) return written.error().value();
+  } else if (std::error_code none; !fs::equivalent(original.staged, copy, none)) {
+    // One from before may have been damaged since; it has to do when there is no other.
     const auto error = link_durably(original.staged, copy);
     if (error != 0 && error != ENOENT) return error;
   }

@@ -58,6 +58,7 @@ private:
   /// What a copy is made of.
   struct Original {
     std::string staged;
+    std::string bytes;     ///< instead, when that has been removed under its generation
     std::string signature; ///< empty: what is beside the copy stays
   };
 

@@ -175,6 +175,18 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_nor_one_behind_a_version_that_was_tidied_away_under_the_server(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        (self.directory / "data/plugins").rename(self.directory / "aside")
+        self.install(self.other, self.good.name)
+        begin_canary(self)
+        self.ask("plugin", "rollback", "swapped")
+        process.stop()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
     def test_nor_one_that_the_file_has_come_to_name_meanwhile(self):
         process = self.start()
         before = self.plugin()["sha256"]
@@ -462,6 +474,7 @@ class Swapped(VersionCase):
         self.socket = self.directory / "deep/data/control.sock"
         self.write(host={"data_dir": f"{self.directory}/link/../data"})
         process = self.start()
+        self.ask("plugin", "swap", "swapped", f"{self.directory}/nowhere/../other.so", expected=1)
         self.swap(self.other)
         process.stop()
         self.assertTrue((self.directory / "deep/data/swapped.json").exists())
