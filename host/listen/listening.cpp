@@ -41,10 +41,11 @@ const Listening::Listener* Listening::find(const ListenerConfig& wanted) const {
   return found == listeners_.end() ? nullptr : &*found;
 }
 
+/// With sockets that we have bound. Those of LISTEN_FDS share their address with none of ours.
 bool Listening::overlaps(const boost::asio::ip::tcp::endpoint& wanted) const {
   return std::ranges::any_of(listeners_, [&](const Listener& one) {
     const auto own = one.sockets.front()->local_endpoint();
-    return own.protocol() == wanted.protocol() && own.port() == wanted.port() &&
+    return !one.inherited && own.protocol() == wanted.protocol() && own.port() == wanted.port() &&
            (own == wanted || own.address().is_unspecified() || wanted.address().is_unspecified());
   });
 }

@@ -111,6 +111,16 @@ class Replaced(unittest.TestCase):
             self.assertEqual(accepted, [1, 0])
             server.stop()
 
+    def test_a_dry_run_refuses_a_listener_that_one_of_them_is_in_the_way_of(self):
+        with socket.create_server(("127.0.0.1", 0)) as first:
+            self.write(first.getsockname())
+            server = self.start(first)
+            server.wait_for_line(r"\bready\b")
+            with self.file.open("a") as file:  # it is never bound
+                file.write(f'[[listener]]\nname = "all"\naddress = "0.0.0.0:{first.getsockname()[1]}"\ninsecure = true\n')
+            self.assertIn("listener 'all' cannot listen", command("reload", "--dry-run", "--socket", self.control, expected=1))
+            server.stop()
+
     def refused(self, sentence, *sockets, **how):
         server = self.start(*sockets, **how)
         self.assertEqual(server.wait(), 1)
