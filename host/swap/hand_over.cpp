@@ -26,10 +26,10 @@ OrRefusal<void> HandOver::possible(const Generations& plugin) {
   if (before.code_stays() && before.manifest()->exclusive)
     return refuse(ExclusiveGivenUp, plugin.name(), {std::to_string(before.generation())});
   if (before.state() != PluginState::Serving) return {};
-  if (before.manifest()->exclusive != fresh.manifest()->exclusive)
-    return refuse(ExclusiveDiffers, plugin.name(), {fresh.manifest()->version});
   if (before.manifest()->id != fresh.manifest()->id)
     return refuse(ExclusiveOther, plugin.name(), {before.manifest()->id, fresh.manifest()->id});
+  if (before.manifest()->exclusive != fresh.manifest()->exclusive)
+    return refuse(ExclusiveDiffers, plugin.name(), {fresh.manifest()->version});
   if (format(before, fresh)) return {};
   return refuse(
       StateUnreadable,

@@ -226,8 +226,9 @@ class Archives(Clustered):
 
     def test_the_file_of_another_plugin_is_called_so(self):
         (member,) = self.cluster(1)
-        said = command("plugin", "swap", "raft", PLUGINS / "catalog.so", "--socket", member.server.socket, expected=1)
-        self.assertIn("hands nothing over to dev.switchyard.catalog", said)
+        for other in "catalog", "netrpc":  # exclusive as well, and not
+            said = command("plugin", "swap", "raft", PLUGINS / f"{other}.so", "--socket", member.server.socket, expected=1)
+            self.assertIn(f"hands nothing over to dev.switchyard.{other}", said)
 
     def test_a_swap_waits_for_nobody(self):
         (member,) = self.cluster(1)
