@@ -1,11 +1,13 @@
 #include <host/command/command_line.hpp>
 #include <host/inherited_signals.hpp>
 #include <host/own_processes.hpp>
+#include <host/standard_streams.hpp>
 
 /// switchyard-plugin: what the SDK needs to have of the server, in a program of its own.
 int main(int argc, char** argv) {
   using namespace switchyard::host;
   reset_inherited_signals();
+  hold_closed_standard_streams();
   if (const auto code = run_own_process(argc, argv)) return *code;
   return run_author_command_line(argc, argv);
 }

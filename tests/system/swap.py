@@ -18,7 +18,7 @@ import unittest
 import wire
 from callers import Callers
 from process import settles
-from server import PLUGINS, SANITIZED, SOAK, Server, command, configuration
+from server import BINARY, PLUGINS, SANITIZED, SOAK, Server, command, configuration
 from swap_load import Load
 
 VERSIONS = pathlib.Path(os.environ.get("SWITCHYARD_SWAPPED", PLUGINS.parent.parent / "tests/system/swapped")).resolve()
@@ -251,6 +251,13 @@ class Answers(Swap):
         for under, expected in ((), ordinary and allowed), (["nice"], False):
             with Server(under=under) as server:
                 self.assertIs(self.swap(server, "netrpc", version("netrpc"))[-1]["flip_real_time"], expected)
+
+    def test_are_not_printed_into_the_control_socket(self):
+        with Server() as server:
+            words = ["sh", "-c", 'exec "$@" >&-', "sh", BINARY, "plugin", "swap", "netrpc", "--socket", server.socket]
+            done = subprocess.run(words, capture_output=True, text=True, timeout=60)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("the answer cannot be written", done.stderr)
 
     def test_tell_of_a_file_that_is_hidden_from_the_server_alone(self):
         advice = "it can be read from here"
