@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <cmath>
 #include <span>
+#include <unistd.h>
 #include <utility>
 
 #define TOML_EXCEPTIONS 0
@@ -502,7 +503,10 @@ boost::system::result<std::string, ConfigError> read_text(const std::string& fil
   if (text) return {boost::system::in_place_value, *std::move(text)};
   if (text.error().value() == EFBIG) return cannot_read(file, "is larger than 1 MiB");
   const auto why = text.error().message();
-  return cannot_read(file, "cannot be read: " + why + "; --config FILE names another file");
+  const auto hint = text.error().value() == EACCES // who asks for a reload may well read it
+                        ? "user " + std::to_string(::geteuid()) + " has to be able to read it"
+                        : "--config FILE names another file";
+  return cannot_read(file, "cannot be read: " + why + "; " + hint);
 }
 
 } // namespace

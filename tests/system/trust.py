@@ -192,6 +192,15 @@ class Trust(VersionCase):
         checking.wait_for_line(f"but host.data_dir is not there, and this user cannot make it in {self.directory}: Permission denied")
         self.assertEqual(checking.wait(), 0)
 
+    def test_that_user_is_named_when_the_configuration_is_only_roots(self):
+        needs(os.geteuid() == 0, "only root gives files away")
+        self.write()
+        self.directory.chmod(0o755)
+        self.file.chmod(0o600)
+        checking = Process([self.install(BINARY, "switchyard"), "check", "--config", self.file], user=65534, cwd=self.directory)
+        self.addCleanup(checking.kill)
+        checking.wait_for_line("Permission denied; user 65534 has to be able to read it")
+
     def test_a_swapped_version_takes_its_new_signature_along(self):
         self.sign_all_with_a_new_key()
         process = self.start()
