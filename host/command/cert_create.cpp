@@ -11,6 +11,8 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cerrno>
+#include <cstring>
 #include <optional>
 #include <unistd.h>
 #include <utility>
@@ -116,11 +118,14 @@ std::string refuse(const CertificateOrder& order, const std::string& path) {
     if (exists(file) && !order.force) return file + " is already there; --force replaces it";
   }
   const auto before = read_file(path + ".pem");
+  if (!order.client.empty() || !before || !is_certificate(*before)) return {};
   const auto name = server_subject({}, order.dc, order.domain).common_name;
-  if (order.client.empty() && before && is_certificate(*before) && !is_for(*before, name)) {
+  if (!is_for(*before, name)) {
     return path + ".pem is not for " + name +
            ": say the --dc and --domain that it was made with, or remove it first";
   }
+  if (const auto own = host_name() + '.' + name; order.node.empty() && !is_for(*before, own))
+    return path + ".pem is not for " + own + ": say the --node that the next is to be for";
   return {};
 }
 
@@ -128,7 +133,11 @@ OrFailure<Certificate> create(const CertificateOrder& order, Written& written) {
   const auto path = order.dir + "/" + (order.client.empty() ? "server" : order.client);
   if (auto refusal = refuse(order, path); !refusal.empty()) return CertificateFailure{refusal};
   // Whatever the umask: the server's user has to get at the files, which have modes of their own.
-  if (mkdir(order.dir.c_str(), 0755) == 0) chmod(order.dir.c_str(), 0755);
+  if (mkdir(order.dir.c_str(), 0755) == 0) {
+    chmod(order.dir.c_str(), 0755);
+  } else if (const auto error = errno; error != EEXIST) {
+    return CertificateFailure{order.dir + " cannot be made: " + std::strerror(error)};
+  }
 
   const auto now = std::time(nullptr);
   const auto authority = authority_in(order.dir, now, written);

@@ -58,6 +58,9 @@ struct Order {
   std::function<ExitCode()> carry_out;
 };
 
+/// Far from where a deadline in nanoseconds would overflow.
+constexpr std::chrono::hours kDurationMax{24 * 365};
+
 /// An option that takes a duration of at least `least`.
 template <class Duration>
 CLI::Option* add_duration(
@@ -70,6 +73,7 @@ CLI::Option* add_duration(
             if (!given || *given < least)
               throw CLI::ValidationError{
                   name, "takes a duration such as \"5s\", not \"" + text + "\""};
+            if (*given > kDurationMax) throw CLI::ValidationError{name, "takes a year at most"};
             into = std::chrono::duration_cast<Duration>(*given);
           },
           what)
@@ -263,6 +267,7 @@ void add_peering(CLI::App& app, Order& order) {
           "--address",
           wanted.addresses,
           "Where the other cluster reaches this one, instead of its servers; repeat it")
+      ->allow_extra_args(false)
       ->type_name("HOST:PORT");
   token->callback([&order] {
     order.carry_out = [&order] { return peering_generate_token(order.target, order.peering); };

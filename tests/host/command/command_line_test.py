@@ -94,7 +94,7 @@ class Usage(CommandLine):
             "plugin swap a --canary 0", "plugin swap a --canary 100", "plugin swap a --canary 0100", "plugin swap a --canary-for 1s", "plugin swap a --canary 5 --canary-for 0s",
             "plugin command", "plugin command status", "plugin command a.", "plugin command .b", "plugin command cluster.recover", "plugin command plugin.swap", "plugin command peering.delete",
             "plugin command a.b {", "plugin command a.b 1", 'plugin command a.b {"command":"reload"}',
-            "peering establish x token --wait soon", "peering delete x --wait -1s",
+            "peering establish x token --wait soon", "peering delete x --wait -1s", "peering delete x --wait 2562047h",
         ):  # fmt: skip
             with self.subTest(arguments):
                 done = self.run_command(*arguments.split())
@@ -170,6 +170,9 @@ class WithoutServer(CommandLine):
         self.expect(NO_SERVER, "", f"switchyard: {sentence}\n", "status")
         done = self.run_command("status", "--json")
         self.assertEqual((done.returncode, json.loads(done.stdout), done.stderr), (NO_SERVER, {"error": sentence}, ""))
+
+    def test_an_address_is_one_word(self):
+        self.assertEqual(self.run_command("peering", "generate-token", "--address", "192.0.2.1:1", "east", "--socket", "none").returncode, NO_SERVER)
 
     def test_a_socket_by_name_needs_no_configuration(self):
         done = self.run_command("status", "--socket", "x.sock")
@@ -351,6 +354,11 @@ class Certificates(CommandLine):
         self.assertIn("tls/server.pem is not for server.dc1.consul", self.create("--force").stderr)
         self.assertEqual(self.create("--force", "--dc", "east").returncode, DONE)
 
+    def test_a_renewal_loses_no_name_of_a_node(self):
+        self.run_command("cert", "create", "--dir", "tls", "--node", "not-this-machine")
+        self.assertIn("say the --node", self.run_command("cert", "create", "--dir", "tls", "--force").stderr)
+        self.assertEqual(self.create("--force").returncode, DONE, "who names one means it")
+
     def test_a_client_gets_its_own(self):
         self.create()
         done = self.create("--client", "operator", "--json")
@@ -371,7 +379,7 @@ class Certificates(CommandLine):
             (["--client", "ca-key", "--force"], "--client ca-key would take the place of a key"),
             (["--client", "Server.dc1.consul"], "--client Server.dc1.consul would pass for a server, which may vote and write"),
             (["--dc", "a..b"], """--dc takes letters, digits, '-', '_' and '.', not "a..b\""""),
-            (["--dir", "none/tls"], "cannot write none/tls/ca-key.pem: No such file or directory"),
+            (["--dir", "none/tls"], "none/tls cannot be made: No such file or directory"),
         )
         for arguments, sentence in cases:
             with self.subTest(sentence):
