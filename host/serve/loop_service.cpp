@@ -85,28 +85,35 @@ void stop_timer(const sy_host* host, sy_timer* timer) {
   owner.ended(owner.timers);
 }
 
+/// AF_UNSPEC for what has no peer.
+int family_of_peer(int descriptor) {
+  sockaddr_storage peer{};
+  socklen_t size = sizeof peer;
+  const auto known = ::getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &size) == 0;
+  return known ? peer.ss_family : AF_UNSPEC;
+}
+
+/// The plugin can no longer do as it must with a client's descriptor, of which the host watches a
+/// duplicate. A socket that listens may be shared with the next generation.
+sy_status refuse_to_adopt(int descriptor, sy_status why) {
+  if (family_of_peer(descriptor) != AF_UNSPEC) ::shutdown(descriptor, SHUT_RDWR);
+  ::close(descriptor);
+  return why;
+}
+
 sy_status adopt(const sy_host* host, std::int32_t descriptor, sy_connection** connection) {
   auto& owner = InstanceServices::of(host);
   LoopStages* loop = current_loop(host);
   const int flags = ::fcntl(descriptor, F_GETFL);
-  if (loop == nullptr || flags < 0 || ::fcntl(descriptor, F_SETFL, flags | O_NONBLOCK) != 0) {
-    ::close(descriptor);
-    return SY_INVALID;
-  }
+  if (loop == nullptr || flags < 0 || ::fcntl(descriptor, F_SETFL, flags | O_NONBLOCK) != 0)
+    return refuse_to_adopt(descriptor, SY_INVALID);
   auto place = take_own_place(owner);
-  if (!place) {
-    ::close(descriptor);
-    return SY_CANCELLED;
-  }
+  if (!place) return refuse_to_adopt(descriptor, SY_CANCELLED);
   const auto number = loop->on_trial ? loop->connections.next_trial_id() : 0;
   const auto adopted = Connection::open(loop->connections, descriptor, {}, number);
   if (!adopted) return SY_LIMIT;
   (*adopted)->route_to(std::move(place), {}, -1);
-  sockaddr_storage peer{};
-  socklen_t size = sizeof peer;
-  if (::getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &size) == 0 &&
-      peer.ss_family == AF_UNIX)
-    (*adopted)->set_within_process();
+  if (family_of_peer(descriptor) == AF_UNIX) (*adopted)->set_within_process();
   *connection = *adopted;
   return SY_OK;
 }

@@ -37,7 +37,8 @@ typedef struct sy_loops {
   void (*stop_timer)(const sy_host* host, sy_timer* timer);
 
   /* Makes a connection of a socket the plugin opened (socketpair, listener of its own). The host
-   * owns `descriptor` afterwards, also when it fails, and makes it non-blocking. [loop] */
+   * owns `descriptor` afterwards, also when it fails, and makes it non-blocking. A connected
+   * one that it refuses (SY_INVALID, SY_CANCELLED) is shut down. [loop] */
   sy_status (*adopt)(const sy_host* host, int32_t descriptor, sy_connection** connection);
 } sy_loops;
 

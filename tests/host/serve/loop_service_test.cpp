@@ -123,13 +123,15 @@ TEST_F(LoopService, MakesAConnectionOfASocketAndCountsIt) {
 TEST_F(LoopService, AdoptsNothingWhileThePluginDrains) {
   int ends[2];
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+  const int watched = ::dup(ends[0]); // as of a descriptor that the host has handed out
   plugin.services().draining = true;
   plugin.run([&] {
     sy_connection* connection = nullptr;
     EXPECT_EQ(plugin.loops().adopt(plugin.host(), ends[0], &connection), SY_CANCELLED);
   });
   char byte = 0;
-  EXPECT_EQ(::read(ends[1], &byte, 1), 0); // closed all the same
+  EXPECT_EQ(::recv(ends[1], &byte, 1, MSG_DONTWAIT), 0); // ended all the same
+  ::close(watched);
   ::close(ends[1]);
 }
 
