@@ -157,18 +157,21 @@ void InstanceInterfaces::cut_off() {
 
 /// Unbinds what others have registered with `ended`, and removes what it has registered itself.
 std::optional<std::string> InstanceInterfaces::remove_registrations(std::vector<Given> ended) {
-  const auto calls = std::make_shared<std::vector<std::string>>();
+  const auto left = std::make_shared<std::optional<std::string>>();
   const auto gone = std::make_shared<const std::vector<Given>>(std::move(ended));
   const auto removed = call_(
       "unbind()",
-      [calls,
+      [left,
        gone,
        provider = plugin_.instance(),
        owner = &owner_,
        journal = &owner_.shared.journal](sy_error*) -> sy_status {
-        for (const auto& [id, table, minor] : *gone)
-          journal->detach(id, provider);
-        *calls = journal->remove_all(owner);
+        for (const auto& [id, table, minor] : *gone) {
+          if (!journal->detach(id, provider))
+            *left = "a call of its registrar of " + id + " does not return";
+        }
+        if (const auto calls = journal->remove_all(owner); !calls.empty())
+          *left = "a call to \"" + calls.front() + "\" does not end";
         return SY_OK;
       });
   if (!removed) {
@@ -176,8 +179,7 @@ std::optional<std::string> InstanceInterfaces::remove_registrations(std::vector<
       owner_.shared.journal.abandon(id, plugin_.instance());
     return removed.error().text;
   }
-  if (!calls->empty()) return "a call to \"" + calls->front() + "\" does not end";
-  return std::nullopt;
+  return *left;
 }
 
 } // namespace switchyard::host

@@ -3,12 +3,11 @@
 #include <host/services/journal.hpp>
 #include <host/services/quiescence.hpp>
 
-#include <boost/assert.hpp>
-
 #include <algorithm>
 #include <atomic>
 #include <cstring>
 #include <iterator>
+#include <memory>
 
 struct sy_registration {
   switchyard::host::Journal& journal;
@@ -18,7 +17,8 @@ struct sy_registration {
   std::string id;
   std::string key;
   std::vector<std::byte> entry;
-  std::vector<const void*> bound{}; ///< the providers that have it; two while one is replaced
+  /// The providers that have it; two while one is replaced. With the mutex of `quiescence`.
+  std::vector<const void*> bound{};
   std::atomic<std::size_t> calls{0};
   std::atomic<std::uint64_t> served{0};
   std::atomic<std::uint64_t> failed{0};
@@ -44,8 +44,10 @@ std::string clause(const sy_registration& registration, const sy_error& error) {
 struct Journal::State {
   struct Registrar {
     std::string id;
-    const sy_registrar* table;
+    const sy_registrar* table; ///< in the provider's code: only within a visit()
     void* provider;
+    /// How many are under way. Its address tells it from a later one at the same `provider`.
+    std::shared_ptr<std::atomic<std::size_t>> visits = std::make_shared<std::atomic<std::size_t>>();
 
     /// Whether what a newcomer registers with it waits for the flip.
     [[nodiscard]] bool waits_for_flip() const noexcept {
@@ -73,24 +75,58 @@ struct Journal::State {
     return registrars;
   }
 
-  std::vector<Registrar> registrars_of(std::string_view id) {
-    const std::lock_guard lock{quiescence.mutex};
-    std::vector<Registrar> found;
-    std::ranges::copy_if(
-        registrars, std::back_inserter(found), [&](const auto& r) { return r.id == id; });
-    return found;
+  /// With the mutex.
+  [[nodiscard]] bool has(const Registrar& registrar) const {
+    return std::ranges::find(registrars, registrar.visits, &Registrar::visits) != registrars.end();
   }
 
-  [[nodiscard]] bool has(const Registrar& registrar) {
-    const std::lock_guard lock{quiescence.mutex};
-    return std::ranges::any_of(registrars, [&](const auto& each) {
-      return each.id == registrar.id && each.provider == registrar.provider;
-    });
+  /// Runs `calls` while the code of `registrar` has to stay, or not at all when that has left: a
+  /// control thread that was given up goes on with a list of long ago.
+  template <class Calls>
+  void visit(const Registrar& registrar, Calls calls) {
+    {
+      const std::lock_guard lock{quiescence.mutex};
+      if (!has(registrar)) return;
+      ++*registrar.visits;
+    }
+    calls(registrar);
+    --*registrar.visits;
   }
 
-  void remove_registrar(std::string_view id, const void* provider) {
+  template <class Calls>
+  void visit_all_of(std::string_view id, Calls calls) {
+    for (const auto& registrar : all_registrars()) {
+      if (registrar.id == id) visit(registrar, calls);
+    }
+  }
+
+  /// No visit of it begins any more.
+  std::optional<Registrar> remove_registrar(std::string_view id, const void* provider) {
     const std::lock_guard lock{quiescence.mutex};
-    std::erase_if(registrars, [&](const auto& r) { return r.id == id && r.provider == provider; });
+    const auto found = std::ranges::find_if(
+        registrars, [&](const auto& r) { return r.id == id && r.provider == provider; });
+    if (found == registrars.end()) return std::nullopt;
+    auto removed = std::move(*found);
+    registrars.erase(found);
+    return removed;
+  }
+
+  [[nodiscard]] bool is_bound(const sy_registration& registration, const Registrar& to) {
+    const std::lock_guard lock{quiescence.mutex};
+    return registration.id == to.id && // one provider may have several registrars
+           std::ranges::find(registration.bound, to.provider) != registration.bound.end();
+  }
+
+  /// One that was abandoned meanwhile, as it took too long, is asked for nothing more.
+  void note_bound(sy_registration& registration, const Registrar& to) {
+    const std::lock_guard lock{quiescence.mutex};
+    if (has(to)) registration.bound.push_back(to.provider);
+  }
+
+  /// False when it was not bound there.
+  bool note_unbound(sy_registration& registration, const void* provider) {
+    const std::lock_guard lock{quiescence.mutex};
+    return std::erase(registration.bound, provider) != 0;
   }
 
   /// With the mutex, or on the control thread, which alone changes it.
@@ -132,33 +168,29 @@ struct Journal::State {
         registration.entry.data(),
         registration.entry.size(),
         error);
-    // One that was abandoned meanwhile, as it took too long, is asked for nothing more.
-    if (status == SY_OK && has(to)) registration.bound.push_back(to.provider);
+    if (status == SY_OK) note_bound(registration, to);
     return status;
   }
 
   /// All of them, or none.
   sy_status bind_to_all(sy_registration& registration, sy_error* error) {
-    for (const auto& registrar : registrars_of(registration.id)) {
-      const auto status = bind(registration, registrar, error);
-      if (status == SY_OK) continue;
-      unbind_from_all(registration);
-      return status;
-    }
-    return SY_OK;
+    sy_status status = SY_OK;
+    visit_all_of(registration.id, [&](const auto& registrar) {
+      if (status == SY_OK) status = bind(registration, registrar, error);
+    });
+    if (status != SY_OK) unbind_from_all(registration);
+    return status;
   }
 
   /// The part of an exchange that concerns one registrar.
-  static sy_status exchange(
+  sy_status exchange(
       const Registrar& at,
       const Registrations& before,
       const Registrations& after,
       sy_error* error) {
     std::vector<sy_registration*> gone;
     for (const auto& registration : before) {
-      if (registration->id != at.id) continue; // one provider may have several registrars
-      if (std::ranges::find(registration->bound, at.provider) != registration->bound.end())
-        gone.push_back(registration.get());
+      if (is_bound(*registration, at)) gone.push_back(registration.get());
     }
     std::vector<sy_binding> come;
     for (const auto& registration : after) {
@@ -176,9 +208,9 @@ struct Journal::State {
         at.table->exchange(at.provider, gone.data(), gone.size(), come.data(), come.size(), error);
     if (status != SY_OK) return status;
     for (auto* registration : gone)
-      std::erase(registration->bound, at.provider);
+      note_unbound(*registration, at.provider);
     for (const auto& binding : come)
-      binding.registration->bound.push_back(at.provider);
+      note_bound(*binding.registration, at);
     return SY_OK;
   }
 
@@ -208,24 +240,22 @@ struct Journal::State {
     if (before != nullptr) aside.push_back(before);
   }
 
-  static void unbind(sy_registration& registration, const Registrar& from) {
-    if (registration.id != from.id || std::erase(registration.bound, from.provider) == 0) return;
+  void unbind(sy_registration& registration, const Registrar& from) {
+    if (registration.id != from.id || !note_unbound(registration, from.provider)) return;
     from.table->unbind(from.provider, &registration);
   }
 
   void unbind_from_all(sy_registration& registration) {
-    for (const auto& registrar : registrars_of(registration.id))
-      unbind(registration, registrar);
-    BOOST_ASSERT(registration.bound.empty());
+    visit_all_of(registration.id, [&](const auto& registrar) { unbind(registration, registrar); });
   }
 
   void end_soon(const Registrations& of, std::uint32_t which) {
     for (const auto& registration : of) {
       if (registration->calls == 0) continue;
-      for (const auto& registrar : registrars_of(registration->id)) {
+      visit_all_of(registration->id, [&](const auto& registrar) {
         if (registrar.table->end_soon != nullptr)
           registrar.table->end_soon(registrar.provider, registration.get(), which);
-      }
+      });
     }
   }
 
@@ -285,20 +315,23 @@ Journal::attach(std::string_view id, const sy_registrar* registrar, void* provid
   return refused;
 }
 
-void Journal::detach(std::string_view id, const void* provider) {
-  for (const auto& registrar : state_->registrars_of(id)) {
-    if (registrar.provider != provider) continue;
-    for (const auto& registration : state_->select([&](const auto& r) { return r.id == id; }))
-      State::unbind(*registration, registrar);
+bool Journal::detach(std::string_view id, const void* provider) {
+  const auto registrar = state_->remove_registrar(id, provider);
+  if (!registrar) return true;
+  if (*registrar->visits != 0) {
+    abandon(id, provider);
+    return false;
   }
-  state_->remove_registrar(id, provider);
+  for (const auto& registration : state_->select([&](const auto& r) { return r.id == id; }))
+    state_->unbind(*registration, *registrar);
+  return true;
 }
 
 void Journal::abandon(std::string_view id, const void* provider) {
   state_->remove_registrar(id, provider);
   for (const auto& registration : state_->select([&](const auto& r) { return r.id == id; })) {
-    std::erase(registration->bound, provider);
     const std::lock_guard lock{state_->quiescence.mutex};
+    std::erase(registration->bound, provider);
     state_->abandoned.push_back(registration);
   }
 }
@@ -320,9 +353,9 @@ std::vector<std::string> Journal::registrations_of(const void* owner) const {
 
 std::string Journal::not_exchangeable(const void* owner) const {
   for (const auto& id : registrations_of(owner)) {
-    for (const auto& registrar : state_->registrars_of(id)) {
-      if (registrar.table->exchange == nullptr) return id;
-    }
+    bool all_can = true;
+    state_->visit_all_of(id, [&](const auto& at) { all_can &= at.table->exchange != nullptr; });
+    if (!all_can) return id;
   }
   return {};
 }
@@ -340,9 +373,9 @@ void Journal::withhold_lasting(const void* owner) {
 void Journal::unbind_lasting(const void* owner) {
   keep_aside(owner); // from a registrar that comes, and out of the way of its own return
   for (const auto& registration : state_->select([&](const auto& r) { return r.owner == owner; })) {
-    for (const auto& registrar : state_->registrars_of(registration->id)) {
-      if (registrar.table->end_soon != nullptr) State::unbind(*registration, registrar);
-    }
+    state_->visit_all_of(registration->id, [&](const auto& registrar) {
+      if (registrar.table->end_soon != nullptr) state_->unbind(*registration, registrar);
+    });
   }
 }
 
@@ -350,29 +383,36 @@ std::optional<std::string> Journal::exchange(
     const void* before, const void* after, const std::function<bool()>& still_wanted) {
   const auto gone = state_->select([&](const auto& r) { return r.owner == before; });
   const auto come = state_->select([&](const auto& r) { return r.owner == after; });
-  auto registrars = state_->all_registrars();
-  if (state_->is_withheld(after)) // the others have it already
-    std::erase_if(registrars, std::not_fn(&State::Registrar::waits_for_flip));
-  sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
-  const auto refuses = std::ranges::find_if(
-      registrars, [&](const auto& at) { return State::exchange(at, gone, come, &error) != SY_OK; });
-  if (refuses == registrars.end() && still_wanted()) {
+  const auto others_have_it = state_->is_withheld(after);
+  std::optional<std::string> refusal;
+  std::vector<State::Registrar> done;
+  for (const auto& registrar : state_->all_registrars()) {
+    state_->visit(registrar, [&](const auto& at) {
+      if (others_have_it && !at.waits_for_flip()) return;
+      sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
+      if (state_->exchange(at, gone, come, &error) == SY_OK) return done.push_back(at);
+      refusal = "the provider of " + at.id + " says: " + std::string{said(error)};
+    });
+    if (refusal) break;
+  }
+  if (!refusal && still_wanted()) {
     state_->change_places(before, after);
     return std::nullopt;
   }
-  for (auto done = registrars.begin(); done != refuses; ++done) {
-    if (state_->has(*done)) static_cast<void>(state_->exchange_anyhow(*done, come, gone));
-  }
-  if (refuses == registrars.end()) return "nobody waits for it any more";
-  return "the provider of " + refuses->id + " says: " + std::string{said(error)};
+  for (const auto& registrar : done)
+    state_->visit(registrar, [&](const auto& at) { state_->exchange_anyhow(at, come, gone); });
+  return refusal.value_or("nobody waits for it any more");
 }
 
 std::vector<std::string> Journal::exchange_anyhow(const void* before, const void* after) {
   const auto gone = state_->select([&](const auto& r) { return r.owner == before; });
   const auto come = state_->select([&](const auto& r) { return r.owner == after; });
   std::vector<std::string> refused;
-  for (const auto& registrar : state_->all_registrars())
-    std::ranges::move(state_->exchange_anyhow(registrar, gone, come), std::back_inserter(refused));
+  for (const auto& registrar : state_->all_registrars()) {
+    state_->visit(registrar, [&](const auto& at) {
+      std::ranges::move(state_->exchange_anyhow(at, gone, come), std::back_inserter(refused));
+    });
+  }
   state_->change_places(before, after);
   return refused;
 }

@@ -36,8 +36,9 @@ public:
   attach(std::string_view id, const sy_registrar* registrar, void* provider);
 
   /// Unbinds everything of `id` from the registrar of `provider`, which is gone then; the
-  /// registrations stay.
-  void detach(std::string_view id, const void* provider);
+  /// registrations stay. False when a thread that was given up is still in a call of it: then it is
+  /// abandoned, and its code must stay.
+  [[nodiscard]] bool detach(std::string_view id, const void* provider);
 
   /// detach() for a registrar that is not to be called any more.
   void abandon(std::string_view id, const void* provider);

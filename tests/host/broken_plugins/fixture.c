@@ -178,6 +178,13 @@ static sy_status exchange_alarms(
     sy_error* error) {
   size_t at = 0;
   (void)error;
+#if defined(WAIT_IN_EXCHANGE) /* for an echo, at the socket that follows the size in the entry */
+  {
+    const int socket = ((const int*)come->entry)[1];
+    char byte = 0;
+    if (write(socket, &byte, 1) != 1 || read(socket, &byte, 1) != 1) return SY_INTERNAL;
+  }
+#endif
   for (at = 0; at < gone_count; ++at)
     unbind_alarm(provider, gone[at]);
   for (at = 0; at < come_count; ++at)

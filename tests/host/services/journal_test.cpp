@@ -221,7 +221,7 @@ TEST(Journal, BindsNowOrAsSoonAsThereIsAProvider) {
   ASSERT_EQ(add(journal, this, "KV.Apply", 2, &registration), SY_OK);
   EXPECT_THAT(first.answers(), ElementsAre(Pair("KV.Apply", 2U), Pair("KV.Get", 1U)));
 
-  journal.detach(kId, &first);
+  EXPECT_TRUE(journal.detach(kId, &first));
   EXPECT_THAT(first.unbound, ElementsAre("KV.Get", "KV.Apply"));
   EXPECT_THAT(journal.attach(kId, &Endpoints::kTable, &second), IsEmpty());
   EXPECT_THAT(second.answers(), ElementsAre(Pair("KV.Apply", 2U), Pair("KV.Get", 1U)));
@@ -253,7 +253,7 @@ TEST(Journal, BindsToBothProvidersWhileOneIsReplaced) {
   EXPECT_TRUE(Journal::remove(during));
   EXPECT_THAT(old.unbound, ElementsAre("KV.Apply"));
   EXPECT_THAT(fresh.unbound, ElementsAre("KV.Apply"));
-  journal.detach(kId, &old);
+  EXPECT_TRUE(journal.detach(kId, &old));
   EXPECT_THAT(old.unbound, ElementsAre("KV.Apply", "KV.Get"));
   EXPECT_THAT(fresh.answers(), ElementsAre(Pair("KV.Get", 1U)));
 
@@ -565,6 +565,42 @@ TEST(Journal, BearsAProviderThatComesBackLate) {
   provider.go.count_down();
   given_up.join();
   EXPECT_EQ(journal.running(this), 0U);
+}
+
+TEST(Journal, LetsNoProviderGoThatALateThreadIsIn) {
+  Journal journal{60s};
+  Hanging provider;
+  sy_registration* registration = nullptr;
+  ASSERT_THAT(journal.attach(kId, &Hanging::kTable, &provider), IsEmpty());
+  ASSERT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_OK);
+
+  const std::jthread given_up{[&] { Journal::remove(registration); }};
+  provider.inside.wait();
+  EXPECT_FALSE(journal.detach(kId, &provider));
+  provider.go.count_down();
+}
+
+TEST(Journal, TakesALateThreadToNoProviderThatHasLeftMeanwhile) {
+  Journal journal{60s};
+  Hanging slow;
+  auto hangs_in_exchange = Hanging::kTable;
+  hangs_in_exchange.exchange = [](void* provider, auto...) -> sy_status {
+    Hanging::kTable.unbind(provider, nullptr);
+    return SY_OK;
+  };
+  Endpoints left;
+  sy_registration* registration = nullptr;
+  ASSERT_THAT(journal.attach(kId, &hangs_in_exchange, &slow), IsEmpty());
+  ASSERT_THAT(journal.attach(kId, &Endpoints::kTable, &left), IsEmpty());
+  journal.keep_aside(this);
+  ASSERT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_OK);
+
+  std::thread given_up{[&] { EXPECT_EQ(journal.exchange(nullptr, this), std::nullopt); }};
+  slow.inside.wait();
+  EXPECT_TRUE(journal.detach(kId, &left));
+  slow.go.count_down();
+  given_up.join();
+  EXPECT_THAT(left.answers(), IsEmpty());
 }
 
 /// One registrar, and two generations of a registrant.

@@ -19,7 +19,7 @@ public:
     EXPECT_THAT(journal_.attach("test.clock/1", &registrar_, this), testing::IsEmpty());
   }
 
-  ~StubbornCall() { journal_.detach("test.clock/1", this); }
+  ~StubbornCall() { EXPECT_TRUE(journal_.detach("test.clock/1", this)); }
 
   StubbornCall(const StubbornCall&) = delete;
   StubbornCall& operator=(const StubbornCall&) = delete;

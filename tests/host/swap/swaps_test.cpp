@@ -8,6 +8,7 @@
 #include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 #include <tests/host/broken_plugins/yard.hpp>
 #include <tests/host/swap/lease_holder.hpp>
 #include <tests/host/swap/policy.hpp>
@@ -15,6 +16,7 @@
 #include <tests/host/swap/stubborn_call.hpp>
 
 #include <thread>
+#include <unistd.h>
 
 namespace switchyard::host {
 namespace {
@@ -527,6 +529,30 @@ TEST_F(Swapping, EndsTheCallsOfOneThatIsStoppedWithoutADrain) {
   auto& called = plugin("alarm_well").serving();
   called.stop();
   EXPECT_EQ(called.state(), PluginState::Unloaded) << called.why();
+}
+
+TEST_F(Swapping, RetainsAProviderThatALateExchangeIsIn) {
+  start({"clock_waits_in_exchange"});
+  int ends[2];
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+  const int entry[2] = {sizeof entry, ends[0]};
+  auto& journal = yard.services.journal;
+  sy_registration* registration = nullptr;
+  journal.keep_aside(this);
+  ASSERT_EQ(
+      journal.add(this, "late", "test.clock/1", "key", entry, sizeof entry, &registration, nullptr),
+      SY_OK);
+
+  std::thread given_up{[&] { EXPECT_EQ(journal.exchange(nullptr, this), std::nullopt); }};
+  char byte = 0;
+  EXPECT_EQ(::read(ends[1], &byte, 1), 1);
+  auto& provider = plugin("clock_waits_in_exchange").serving();
+  provider.stop();
+  EXPECT_THAT(provider.why(), HasSubstr("its registrar of test.clock/1 does not return"));
+  EXPECT_EQ(::write(ends[1], &byte, 1), 1);
+  given_up.join();
+  ::close(ends[0]);
+  ::close(ends[1]);
 }
 
 TEST_F(Swapping, NamesTheCallsThatKeepAGeneration) {
