@@ -384,7 +384,7 @@ void SwapRecords::committed_again(
   copies_.spare_signatures(generations.config(), file, false);
   auto& record =
       records_.try_emplace(plugin, SwapRecord{.now = version, .before = {}}).first->second;
-  record.undone.clear();
+  if (!serving.origin().copy) record.undone.clear();
   if (is_configured) return named(plugin);
   if (to_stay && record.quarantined) record = {.now = version, .before = {}};
   if (to_stay) record.now.configured = false;

@@ -210,6 +210,22 @@ TEST_F(Swapping, DoesWithUsersWhatTheirManifestsSay) {
   EXPECT_TRUE(plugin("alarm_drain_first").serving().health()) << "it reaches its clock again";
 }
 
+TEST_F(Swapping, RemembersAcrossARestartThatASwapWasTakenBack) {
+  yard.config.swap.window = 0ms;
+  start({"clock", "alarm_well"});
+  auto& user = plugin("alarm_well");
+  const auto settled = [&](std::uint32_t generation) {
+    run_until(
+        *context, [&] { return user.serving().generation() == generation && user.live() == 1; });
+  };
+  EXPECT_EQ(answer(swaps->swap("alarm_well", yard.put("alarm_restart"))), "");
+  settled(2);
+  records.exchange_undone("alarm_well", "3.0.0");
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  settled(3);
+  EXPECT_THAT(answer(swaps->take_back("alarm_well")), HasSubstr("has been taken back already"));
+}
+
 TEST_F(Swapping, TakesAProviderBackWhenItsUserCannotBeRestarted) {
   yard.config.swap.window = 1h;
   start({"clock", "alarm_restart"});
