@@ -419,8 +419,13 @@ Management::exchange(messages::Peering peering, peerstream::Token token) const {
       co_return GrpcStatus{
           status.code, "a new peering token must be generated: " + status.message, {}};
     const auto each_asked = next + 1 >= std::min(addresses.size(), kAddressesAsked);
-    if (server_.leaves() || (each_asked && Workers::Clock::now() + kPause > limit))
-      co_return not_exchanged(peering, address, std::move(status));
+    const auto leaves = server_.leaves();
+    if (leaves || (each_asked && Workers::Clock::now() + kPause > limit)) {
+      status = not_exchanged(peering, address, std::move(status));
+      if (leaves)
+        status.message += "; peering is swapped or stops, and asked no further: try again";
+      co_return status;
+    }
     co_await server_.pause(kPause);
   }
 }

@@ -96,7 +96,7 @@ stream_resources(Server& server, Sessions& sessions, Upkeep& upkeep, GrpcCall& c
   if (!server.leads()) co_return refused();
   const auto first = co_await first_message(server, call);
   if (!server.ready()) co_return refused();
-  if (server.leaves()) co_return status_of(peerstream::leaving());
+  if (server.leaves() || (!first && call.cancelled())) co_return status_of(peerstream::leaving());
   if (!first) co_return GrpcStatus{SY_GRPC_CANCELLED, "nothing was said", {}};
   if (const auto wrong = peerstream::check_open(*first); wrong.code() != peerstream::kOk)
     co_return status_of(wrong);

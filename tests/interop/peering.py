@@ -108,7 +108,7 @@ class Peering(Peered):
             establishing = beside.submit(command, "peering", "establish", "here", *control, said=token, expected=1)
             self.assertTrue(select.select(silent[:1], [], [], STEP)[0])
             command("plugin", "swap", "peering", *control)
-            self.assertIn("cannot exchange the secret", establishing.result())
+            self.assertRegex(establishing.result(), "cannot exchange the secret.*peering is swapped.*try again")
         self.assertFalse(select.select(silent[-1:], [], [], 0)[0], "the last one was dialled")
 
     def test_a_server_that_stops_does_not_wait_for_its_stream(self):

@@ -20,6 +20,8 @@ import uuid
 from peering_clusters import ACTIVE, HERE, STEP, STREAM, TERMINATED, Cluster, Peered, message, until  # first: it says where the others are
 import backups
 import grpc
+import http2
+import wire
 from certificates import Authority
 from grpc_messages import descriptors
 from process import freeze
@@ -216,6 +218,18 @@ class Accepted(Peered):
                 stranger.hears("request")
                 command("plugin", "swap", plugin, "--socket", self.here.members[0].server.socket)
                 self.assertEqual(stranger.hears("code"), FOLLOWS)
+
+    def test_also_one_that_has_not_said_who_it_is(self):
+        ip, port = self.address.rsplit(":", 1)
+        for plugin in "peering", "grpc":
+            with self.subTest(plugin), wire.dial((ip, int(port))) as connection:
+                client = http2.Client(connection)
+                client.send(http2.frame(http2.HEADERS, http2.END_HEADERS, 1, http2.call_headers(f"/{STREAM}.PeerStreamService/StreamResources")))
+                client.settle()
+                command("plugin", "swap", plugin, "--socket", self.here.members[0].server.socket)
+                while (heard := client.read()).kind != http2.HEADERS:
+                    pass
+                self.assertIn(b"the server leaves: dial again", heard.payload)
 
     def test_a_swap_in_the_midst_of_an_import(self):
         """What was half imported is set right by the next stream. Prints how long the one before outlasts the swap."""
