@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstring>
+#include <deque>
 #include <iterator>
 #include <memory>
 
@@ -22,9 +23,14 @@ struct sy_registration {
   std::atomic<std::size_t> calls{0};
   std::atomic<std::uint64_t> served{0};
   std::atomic<std::uint64_t> failed{0};
-  std::atomic<bool> leaving{false};
+  std::atomic<std::size_t> pins{0}; ///< see Pin
+  std::atomic<bool> removed{false}; ///< it is not bound again
+  std::atomic<bool> leaving{false}; ///< and then: no call enters
 
   void give_back() noexcept { quiescence.give_back(calls); }
+
+  /// The registrant's code has to stay.
+  [[nodiscard]] bool in_use() const noexcept { return calls != 0 || pins != 0; }
 };
 
 namespace switchyard::host {
@@ -38,6 +44,23 @@ std::string clause(const sy_registration& registration, const sy_error& error) {
   return "\"" + registration.key + "\" of plugin " + registration.name + ": " +
          std::string{said(error)};
 }
+
+/// Keeps the registrant, into which the entry points, while a registrar is called about it. Taken
+/// before `removed` is looked at: a control thread that was given up may be at it after any time.
+class Pin {
+public:
+  explicit Pin(sy_registration& registration) noexcept : registration_{registration} {
+    ++registration.pins;
+  }
+
+  ~Pin() { registration_.quiescence.give_back(registration_.pins); }
+
+  Pin(const Pin&) = delete;
+  Pin& operator=(const Pin&) = delete;
+
+private:
+  sy_registration& registration_;
+};
 
 } // namespace
 
@@ -117,10 +140,14 @@ struct Journal::State {
            std::ranges::find(registration.bound, to.provider) != registration.bound.end();
   }
 
-  /// One that was abandoned meanwhile, as it took too long, is asked for nothing more.
-  void note_bound(sy_registration& registration, const Registrar& to) {
-    const std::lock_guard lock{quiescence.mutex};
-    if (has(to)) registration.bound.push_back(to.provider);
+  /// If that took too long: a registrar that was abandoned meanwhile is asked for nothing more, and
+  /// a registration that was removed meanwhile is taken from it again.
+  void settle_binding(sy_registration& registration, const Registrar& to) {
+    {
+      const std::lock_guard lock{quiescence.mutex};
+      if (has(to)) registration.bound.push_back(to.provider);
+    }
+    if (registration.removed) unbind(registration, to);
   }
 
   /// False when it was not bound there.
@@ -160,6 +187,8 @@ struct Journal::State {
   }
 
   sy_status bind(sy_registration& registration, const Registrar& to, sy_error* error) {
+    const Pin pin{registration};
+    if (registration.removed) return SY_OK;
     if (to.waits_for_flip() && is_withheld(registration.owner)) return SY_OK;
     const auto status = to.table->bind(
         to.provider,
@@ -168,7 +197,7 @@ struct Journal::State {
         registration.entry.data(),
         registration.entry.size(),
         error);
-    if (status == SY_OK) note_bound(registration, to);
+    if (status == SY_OK) settle_binding(registration, to);
     return status;
   }
 
@@ -188,13 +217,16 @@ struct Journal::State {
       const Registrations& before,
       const Registrations& after,
       sy_error* error) {
+    std::deque<Pin> pins;
     std::vector<sy_registration*> gone;
     for (const auto& registration : before) {
+      pins.emplace_back(*registration);
       if (is_bound(*registration, at)) gone.push_back(registration.get());
     }
     std::vector<sy_binding> come;
     for (const auto& registration : after) {
-      if (registration->id == at.id)
+      pins.emplace_back(*registration);
+      if (registration->id == at.id && !registration->removed)
         come.push_back(
             {registration.get(),
              view(registration->key),
@@ -210,7 +242,7 @@ struct Journal::State {
     for (auto* registration : gone)
       note_unbound(*registration, at.provider);
     for (const auto& binding : come)
-      note_bound(*binding.registration, at);
+      settle_binding(*binding.registration, at);
     return SY_OK;
   }
 
@@ -227,9 +259,6 @@ struct Journal::State {
           refused.push_back(clause(*registration, error));
       }
     }
-    for (const auto& registration : after) { // removed while this thread had been given up
-      if (registration->leaving) unbind(*registration, at);
-    }
     return refused;
   }
 
@@ -241,6 +270,7 @@ struct Journal::State {
   }
 
   void unbind(sy_registration& registration, const Registrar& from) {
+    const Pin pin{registration};
     if (registration.id != from.id || !note_unbound(registration, from.provider)) return;
     from.table->unbind(from.provider, &registration);
   }
@@ -249,8 +279,15 @@ struct Journal::State {
     visit_all_of(registration.id, [&](const auto& registrar) { unbind(registration, registrar); });
   }
 
+  void take_out(sy_registration& registration) {
+    registration.removed = true;
+    unbind_from_all(registration);
+    registration.leaving = true;
+  }
+
   void end_soon(const Registrations& of, std::uint32_t which) {
     for (const auto& registration : of) {
+      const Pin pin{*registration};
       if (registration->calls == 0) continue;
       visit_all_of(registration->id, [&](const auto& registrar) {
         if (registrar.table->end_soon != nullptr)
@@ -263,10 +300,8 @@ struct Journal::State {
   /// and their keys are returned. Calls are `asked` to end only for a registrant that removes by
   /// itself: one that the host has given up may hang whoever calls it.
   std::vector<std::string> remove(const Registrations& leaving, Registrations& ended, bool asked) {
-    for (const auto& registration : leaving) {
-      unbind_from_all(*registration);
-      registration->leaving = true;
-    }
+    for (const auto& registration : leaving)
+      take_out(*registration);
 
     const auto running = [](const auto& registration) { return registration->calls != 0; };
     for (const auto which : {SY_END_LASTING, SY_END_ALL}) {
@@ -281,7 +316,7 @@ struct Journal::State {
     const std::lock_guard lock{quiescence.mutex};
     std::vector<std::string> keys;
     for (const auto& registration : leaving) {
-      const auto still = running(registration);
+      const auto still = registration->in_use(); // a pin is not waited for: its call hangs
       if (still) keys.push_back(registration->key);
       // Gone when another thread has removed it meanwhile.
       if (std::erase(registrations, registration) != 0) {
@@ -308,9 +343,10 @@ Journal::attach(std::string_view id, const sy_registrar* registrar, void* provid
   std::vector<std::string> refused;
   for (const auto& registration : state_->current(id)) {
     sy_error error{.struct_size = sizeof(sy_error), .code = SY_OK, .text = {}};
-    if (state_->bind(*registration, added, &error) != SY_OK) {
-      refused.push_back(clause(*registration, error));
-    }
+    state_->visit(added, [&](const auto& to) {
+      if (state_->bind(*registration, to, &error) != SY_OK)
+        refused.push_back(clause(*registration, error));
+    });
   }
   return refused;
 }
@@ -407,13 +443,14 @@ std::optional<std::string> Journal::exchange(
 std::vector<std::string> Journal::exchange_anyhow(const void* before, const void* after) {
   const auto gone = state_->select([&](const auto& r) { return r.owner == before; });
   const auto come = state_->select([&](const auto& r) { return r.owner == after; });
+  const auto registrars = state_->all_registrars();
+  state_->change_places(before, after); // first: one of them may hang while another comes
   std::vector<std::string> refused;
-  for (const auto& registrar : state_->all_registrars()) {
+  for (const auto& registrar : registrars) {
     state_->visit(registrar, [&](const auto& at) {
       std::ranges::move(state_->exchange_anyhow(at, gone, come), std::back_inserter(refused));
     });
   }
-  state_->change_places(before, after);
   return refused;
 }
 
@@ -463,9 +500,16 @@ sy_status Journal::add(
   if (!aside) {
     if (const auto status = state_->bind_to_all(*made, error); status != SY_OK) return status;
   }
-  const std::lock_guard lock{state_->quiescence.mutex};
-  *registration = state_->registrations.emplace_back(std::move(made)).get();
-  return SY_OK;
+  {
+    const std::lock_guard lock{state_->quiescence.mutex};
+    if (std::ranges::find(state_->closed, owner) == state_->closed.end()) {
+      *registration = state_->registrations.emplace_back(std::move(made)).get();
+      return SY_OK;
+    }
+    state_->abandoned.push_back(made); // its owner was given up while a registrar took it
+  }
+  state_->take_out(*made);
+  return fail(error, SY_CANCELLED, "the plugin stops");
 }
 
 bool Journal::remove(sy_registration* registration) {
@@ -474,7 +518,7 @@ bool Journal::remove(sy_registration* registration) {
     const std::lock_guard lock{state.quiescence.mutex};
     const auto same = [&](const auto& each) { return each.get() == registration; };
     if (std::erase_if(state.withdrawn, same) != 0) return true;
-    if (std::ranges::any_of(state.stuck, same)) return registration->calls == 0;
+    if (std::ranges::any_of(state.stuck, same)) return !registration->in_use();
   }
   State::Registrations ended;
   const auto leaving = state.select([&](const auto& each) { return &each == registration; });
@@ -483,7 +527,7 @@ bool Journal::remove(sy_registration* registration) {
 
 void Journal::wait_for_stuck(const sy_registration& registration) {
   std::unique_lock lock{state_->quiescence.mutex};
-  const auto ended = [&] { return registration.calls == 0; };
+  const auto ended = [&] { return !registration.in_use(); };
   while (!state_->quiescence.wait_until(lock, Clock::now() + std::chrono::hours{1}, ended)) {
   }
 }
@@ -501,7 +545,7 @@ void Journal::forget(const void* owner) {
   const std::lock_guard lock{state_->quiescence.mutex};
   std::erase_if(state_->withdrawn, [&](const auto& each) { return each->owner == owner; });
   std::erase_if(
-      state_->stuck, [&](const auto& each) { return each->owner == owner && each->calls == 0; });
+      state_->stuck, [&](const auto& each) { return each->owner == owner && !each->in_use(); });
   std::erase(state_->aside, owner);
   std::erase(state_->withheld, owner);
   std::erase(state_->closed, owner);

@@ -94,8 +94,9 @@ public:
       sy_registration** registration,
       sy_error* error);
 
-  /// Unbinds, waits for running calls, forgets. False when a call still ran at the limit: then the
-  /// registrant's code must stay, and the registration is kept for it.
+  /// Unbinds, waits for running calls, forgets. False when a call still ran at the limit, or a
+  /// thread that was given up is in a registrar with it: then the registrant's code must stay, and
+  /// the registration is kept for it.
   static bool remove(sy_registration* registration);
 
   /// Waits, without a limit, for the calls through one with which remove() has not come to the end.

@@ -6,10 +6,12 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
 #include <latch>
 #include <map>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 namespace switchyard::host {
 namespace {
@@ -561,7 +563,7 @@ TEST(Journal, BearsAProviderThatComesBackLate) {
 
   std::thread given_up{[&] { EXPECT_TRUE(Journal::remove(registration)); }};
   provider.inside.wait();
-  EXPECT_THAT(journal.remove_all(this), IsEmpty());
+  EXPECT_THAT(journal.remove_all(this), ElementsAre("KV.Get")) << "the provider may read the entry";
   provider.go.count_down();
   given_up.join();
   EXPECT_EQ(journal.running(this), 0U);
@@ -580,27 +582,90 @@ TEST(Journal, LetsNoProviderGoThatALateThreadIsIn) {
   provider.go.count_down();
 }
 
-TEST(Journal, TakesALateThreadToNoProviderThatHasLeftMeanwhile) {
-  Journal journal{60s};
-  Hanging slow;
-  auto hangs_in_exchange = Hanging::kTable;
-  hangs_in_exchange.exchange = [](void* provider, auto...) -> sy_status {
-    Hanging::kTable.unbind(provider, nullptr);
-    return SY_OK;
-  };
-  Endpoints left;
-  sy_registration* registration = nullptr;
-  ASSERT_THAT(journal.attach(kId, &hangs_in_exchange, &slow), IsEmpty());
-  ASSERT_THAT(journal.attach(kId, &Endpoints::kTable, &left), IsEmpty());
-  journal.keep_aside(this);
-  ASSERT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_OK);
+/// A control thread is given up in the first bind() or exchange() of a provider, and comes back.
+struct JournalLate : testing::Test, Endpoints {
+  template <auto Function>
+  static sy_status hang_once(void* provider, auto... arguments) {
+    auto& self = static_cast<JournalLate&>(*static_cast<Endpoints*>(provider));
+    if (std::exchange(self.hangs, false)) {
+      self.inside.count_down();
+      self.go.wait();
+    }
+    return (kTable.*Function)(provider, arguments...);
+  }
 
-  std::thread given_up{[&] { EXPECT_EQ(journal.exchange(nullptr, this), std::nullopt); }};
-  slow.inside.wait();
-  EXPECT_TRUE(journal.detach(kId, &left));
-  slow.go.count_down();
-  given_up.join();
-  EXPECT_THAT(left.answers(), IsEmpty());
+  void attach_slow() { EXPECT_THAT(journal.attach(kId, &table, &slow), IsEmpty()); }
+
+  void give_up_in(std::function<void()> call) {
+    hangs = true;
+    given_up = std::thread{std::move(call)};
+    inside.wait();
+  }
+
+  void let_it_come_back() {
+    go.count_down();
+    given_up.join();
+  }
+
+  const sy_registrar table{
+      .struct_size = sizeof(sy_registrar),
+      .reserved = 0,
+      .bind = &hang_once<&sy_registrar::bind>,
+      .unbind = kTable.unbind,
+      .exchange = &hang_once<&sy_registrar::exchange>,
+      .end_soon = nullptr};
+  Journal journal{60s};
+  Endpoints& slow = *this;
+  Endpoints other;
+  const int old = 0;
+  const int fresh = 0;
+  sy_registration* registration = nullptr;
+  bool hangs = false;
+  std::latch inside{1};
+  std::latch go{1};
+  std::thread given_up;
+};
+
+TEST_F(JournalLate, GoesToNoProviderThatHasLeftMeanwhile) {
+  attach_slow();
+  ASSERT_THAT(journal.attach(kId, &kTable, &other), IsEmpty());
+  journal.keep_aside(&fresh);
+  ASSERT_EQ(add(journal, &fresh, "KV.Get", 1, &registration), SY_OK);
+  give_up_in([&] { EXPECT_EQ(journal.exchange(nullptr, &fresh), std::nullopt); });
+  EXPECT_TRUE(journal.detach(kId, &other));
+  let_it_come_back();
+  EXPECT_THAT(other.answers(), IsEmpty());
+}
+
+TEST_F(JournalLate, KeepsTheRegistrantThatItIsAtAndBindsNoneThatHasLeft) {
+  ASSERT_EQ(add(journal, &old, "KV.Get", 1, &registration), SY_OK);
+  ASSERT_EQ(add(journal, &fresh, "KV.List", 2, &registration), SY_OK);
+  give_up_in([&] { attach_slow(); });
+  EXPECT_THAT(journal.remove_all(&old), ElementsAre("KV.Get"));
+  EXPECT_THAT(journal.remove_all(&fresh), IsEmpty());
+  let_it_come_back();
+  EXPECT_THAT(slow.answers(), IsEmpty());
+  EXPECT_THAT(slow.unbound, ElementsAre("KV.Get"));
+}
+
+TEST_F(JournalLate, LeavesNothingRegisteredForWhoWasGivenUpWithIt) {
+  attach_slow();
+  give_up_in([&] { EXPECT_EQ(add(journal, &old, "KV.Get", 1, &registration), SY_CANCELLED); });
+  EXPECT_THAT(journal.remove_all(&old), IsEmpty());
+  let_it_come_back();
+  EXPECT_THAT(slow.answers(), IsEmpty());
+  EXPECT_EQ(add(journal, &fresh, "KV.Get", 2, &registration), SY_OK);
+}
+
+TEST_F(JournalLate, OnTheWayBackLeavesTheNextProviderWhatServes) {
+  attach_slow();
+  ASSERT_EQ(add(journal, &fresh, "KV.Get", 2, &registration), SY_OK);
+  journal.keep_aside(&old);
+  ASSERT_EQ(add(journal, &old, "KV.Get", 1, &registration), SY_OK);
+  give_up_in([&] { EXPECT_THAT(journal.exchange_anyhow(&fresh, &old), IsEmpty()); });
+  EXPECT_THAT(journal.attach(kId, &kTable, &other), IsEmpty());
+  let_it_come_back();
+  EXPECT_THAT(other.answers(), ElementsAre(Pair("KV.Get", 1)));
 }
 
 /// One registrar, and two generations of a registrant.
