@@ -255,7 +255,12 @@ Management::establish(messages::EstablishRequest request) const {
   // The token is spent, so a swap of the catalog or of raft is waited for.
   const auto deadline = Workers::Clock::now() + kKeepLimit;
   for (;;) {
-    const auto outcome = co_await keep_secret(peering.id(), *token, request, *secret);
+    auto outcome = co_await keep_secret(peering.id(), *token, request, *secret);
+    if (outcome && server_.leaves()) {
+      // The next version has turns of its own: it may have written the record as it was before.
+      const auto passed = co_await server_.barrier();
+      if (passed) outcome = co_await keep_secret(peering.id(), *token, request, *secret);
+    }
     if (outcome) co_return messages::EstablishResponse{};
     if (outcome.status == SY_NOT_FOUND) co_return GrpcStatus{SY_GRPC_ABORTED, outcome.error, {}};
     if (!outcome.may_pass() || server_.leaves() || Workers::Clock::now() > deadline)
@@ -277,7 +282,8 @@ Task<Outcome> Management::keep_secret(
     if (!latest)
       co_return Outcome{SY_NOT_FOUND, "the peering was deleted while its secret was exchanged"};
     const auto kept = server_.records().secrets(id); // by an attempt whose answer was lost
-    if (kept && kept->stream().activesecretid() == secret) co_return Outcome{};
+    if (kept && kept->stream().activesecretid() == secret && latest->peerid() == token.peer_id)
+      co_return Outcome{};
     *write.mutable_peering() = *latest;
   } catch (const Failure& failure) {
     co_return Outcome{failure.status(), failure.what()};
