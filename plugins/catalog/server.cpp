@@ -205,7 +205,7 @@ void Server::let_go() {
 }
 
 /// Raft has a state machine again once another version serves. When none does by then, neither may
-/// this one ever again.
+/// this one ever again. The one that has come may be swapped in its turn.
 void Server::look_for_successor(Workers::Clock::time_point until) {
   workers_.at(Workers::Clock::now() + kLookInterval, [this, until] {
     if (machine()) return; // it has come to nothing
@@ -214,9 +214,9 @@ void Server::look_for_successor(Workers::Clock::time_point until) {
     static_cast<void>(raft_.state([&](const sy_raft_state& state) { found = state.machine != 0; }));
     if (found) {
       held_calls_.pass_on();
-    } else if (Workers::Clock::now() >= until) {
-      return held_calls_.end();
+      return look_for_successor(Workers::Clock::now() + config_.rpc_hold_timeout);
     }
+    if (Workers::Clock::now() >= until) return held_calls_.end();
     look_for_successor(until);
   });
 }
