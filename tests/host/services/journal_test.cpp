@@ -564,22 +564,10 @@ TEST(Journal, BearsAProviderThatComesBackLate) {
   std::thread given_up{[&] { EXPECT_TRUE(Journal::remove(registration)); }};
   provider.inside.wait();
   EXPECT_THAT(journal.remove_all(this), ElementsAre("KV.Get")) << "the provider may read the entry";
+  EXPECT_FALSE(journal.detach(kId, &provider)) << "nor can that leave";
   provider.go.count_down();
   given_up.join();
   EXPECT_EQ(journal.running(this), 0U);
-}
-
-TEST(Journal, LetsNoProviderGoThatALateThreadIsIn) {
-  Journal journal{60s};
-  Hanging provider;
-  sy_registration* registration = nullptr;
-  ASSERT_THAT(journal.attach(kId, &Hanging::kTable, &provider), IsEmpty());
-  ASSERT_EQ(add(journal, this, "KV.Get", 1, &registration), SY_OK);
-
-  const std::jthread given_up{[&] { Journal::remove(registration); }};
-  provider.inside.wait();
-  EXPECT_FALSE(journal.detach(kId, &provider));
-  provider.go.count_down();
 }
 
 /// A control thread is given up in the first bind() or exchange() of a provider, and comes back.
@@ -598,7 +586,12 @@ struct JournalLate : testing::Test, Endpoints {
 
   void give_up_in(std::function<void()> call) {
     hangs = true;
-    given_up = std::thread{std::move(call)};
+    given_up = std::thread{[this, call = std::move(call)] {
+      call();
+      if (!std::exchange(hangs, false)) return;
+      ADD_FAILURE() << "it has not called the provider";
+      inside.count_down();
+    }};
     inside.wait();
   }
 

@@ -559,7 +559,10 @@ TEST_F(Swapping, RetainsAProviderThatALateExchangeIsIn) {
       journal.add(this, "late", "test.clock/1", "key", entry, sizeof entry, &registration, nullptr),
       SY_OK);
 
-  std::thread given_up{[&] { EXPECT_EQ(journal.exchange(nullptr, this), std::nullopt); }};
+  std::thread given_up{[&] {
+    EXPECT_EQ(journal.exchange(nullptr, this), std::nullopt);
+    ::shutdown(ends[0], SHUT_WR); // or the test would wait for a provider that was never called
+  }};
   char byte = 0;
   EXPECT_EQ(::read(ends[1], &byte, 1), 1);
   auto& provider = plugin("clock_waits_in_exchange").serving();
