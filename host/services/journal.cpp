@@ -84,7 +84,7 @@ struct Journal::State {
   std::chrono::milliseconds removal_limit;
   Quiescence quiescence; ///< its mutex guards the lists; it is never held while a plugin is called
   Registrations registrations; ///< in the order they were made
-  Registrations stuck;         ///< removed with a call still running
+  Registrations stuck;         ///< removed while in_use()
   Registrations withdrawn;     ///< by the host; the registrant may come to say remove
   Registrations abandoned;     ///< a provider that nobody can ask may call through them for ever
   std::vector<const void*>
@@ -296,7 +296,7 @@ struct Journal::State {
     }
   }
 
-  /// Removes all of `leaving`, to `ended`; those with a call still running at the limit to `stuck`,
+  /// Removes all of `leaving`, to `ended`; those still in_use() at the limit to `stuck`,
   /// and their keys are returned. Calls are `asked` to end only for a registrant that removes by
   /// itself: one that the host has given up may hang whoever calls it.
   std::vector<std::string> remove(const Registrations& leaving, Registrations& ended, bool asked) {

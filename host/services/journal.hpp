@@ -103,7 +103,7 @@ public:
   void wait_for_stuck(const sy_registration& registration);
 
   /// remove() for everything of `owner`, with one limit for all of it. Returns the keys of those
-  /// with a call still running. Until forget() the owner may still say remove() itself, and
+  /// for which it says false. Until forget() the owner may still say remove() itself, and
   /// add() says SY_CANCELLED.
   [[nodiscard]] std::vector<std::string> remove_all(const void* owner);
 
