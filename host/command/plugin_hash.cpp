@@ -12,8 +12,9 @@
 namespace switchyard::host {
 
 ExitCode plugin_hash(Output output, const std::string& file) {
-  const auto digest = sha256_of(file);
-  if (!digest) return report(output, kFailed, file + " cannot be read");
+  const auto digest = hash_file(file);
+  if (!digest)
+    return report(output, kFailed, file + " cannot be read: " + digest.error().message());
   if (output == Output::Json) {
     print(boost::json::object{{"file", file}, {"sha256", *digest}});
   } else {

@@ -40,7 +40,7 @@ std::string if_hidden(const std::string& path, const std::string& refusal) {
   const auto says = [&](const char* what) {
     return refusal.find(path + what) != std::string::npos;
   };
-  const auto out_of_reach = says(" does not exist") || says(" cannot be read");
+  const auto out_of_reach = says(" does not exist") || says(" cannot be read: Permission denied");
   if (!path.starts_with('/') || !out_of_reach || ::access(path.c_str(), R_OK) != 0) return {};
   return "; it can be read from here, but a server has its own user, and under systemd sees "
          "neither your /tmp nor home directories: install it in /usr/local/lib";

@@ -160,8 +160,14 @@ read_and_hash(const FileDescriptor& file, const std::function<void(std::string_v
   return failure(EFBIG);
 }
 
+boost::system::result<std::string> hash_file(const std::string& path) {
+  const auto file = open_to_read(path);
+  if (!file.open()) return boost::system::error_code{errno, boost::system::system_category()};
+  return read_and_hash(file);
+}
+
 std::optional<std::string> sha256_of(const std::string& path) {
-  const auto sha256 = read_and_hash(open_to_read(path));
+  const auto sha256 = hash_file(path);
   return sha256 ? std::optional{*sha256} : std::nullopt;
 }
 

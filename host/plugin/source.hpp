@@ -47,8 +47,10 @@ read_and_hash(const FileDescriptor& file, const std::function<void(std::string_v
 /// file may be sound, and nothing is to be forgotten for it.
 [[nodiscard]] bool says_nothing_of_the_file(const Refusal& refusal) noexcept;
 
-/// SHA-256 of a file in hex, lower case; nothing when it cannot be read. For comparisons: what is
-/// taken is judged by its copy.
+/// As read_and_hash(), of whatever is at `path`: what is taken is judged by its copy.
+[[nodiscard]] boost::system::result<std::string> hash_file(const std::string& path);
+
+/// The same for comparisons: nothing when it cannot be read.
 [[nodiscard]] std::optional<std::string> sha256_of(const std::string& path);
 
 /// A file of ours whose sha256 is known.

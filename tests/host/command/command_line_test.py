@@ -74,9 +74,14 @@ class Usage(CommandLine):
             self.expect(USAGE, "", "switchyard: a token is taken only so: switchyard peering establish [OPTIONS] PEER [TOKEN]\n", "peering", *words)
 
     def test_an_answer_that_cannot_be_written_is_a_failure(self):
-        with open("/dev/full", "w") as full:
-            done = subprocess.run([BINARY, "version"], stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
-        self.assertEqual((done.returncode, done.stderr), (FAILED, "switchyard: the answer cannot be written: No space left on device\n"))
+        for word in "version", "--help":
+            with self.subTest(word), open("/dev/full", "w") as full:
+                done = subprocess.run([BINARY, word], stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
+                self.assertEqual((done.returncode, done.stderr), (FAILED, "switchyard: the answer cannot be written: No space left on device\n"))
+
+    def test_a_file_that_cannot_be_hashed_is_named_with_the_reason(self):
+        for file, reason in ("/no/such.so", "No such file or directory"), ("/", "Is a directory"):
+            self.expect(FAILED, "", f"switchyard: {file} cannot be read: {reason}\n", "plugin", "hash", file)
 
     def test_every_command_has_help(self):
         for command in ("serve", "check", "status", "metrics", "plugin list", "plugin why", "plugin swap", "plugin rollback", "plugin command", "plugin new", "plugin check", "cert create", "proxy", "version",
