@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <iostream>
+#include <sstream>
 #include <string>
 #include <string_view>
 
@@ -87,7 +88,10 @@ Output output_asked_for(int argc, char** argv) {
 ExitCode report(Output output, const CLI::App& app, const CLI::ParseError& error) {
   if (output == Output::Json && error.get_exit_code() != 0)
     return report(output, kUsage, error.what());
-  return app.exit(error, std::cout, std::cerr) == 0 ? kDone : kUsage;
+  std::ostringstream help;
+  const auto code = app.exit(error, help, std::cerr) == 0 ? kDone : kUsage;
+  print(help.str());
+  return once_written(code);
 }
 
 void add_author_commands(

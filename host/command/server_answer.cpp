@@ -65,7 +65,9 @@ ExitCode carry(
     return report(target.output, kNoServer, failure.text);
   if (broken) return report(target.output, *broken);
   if (config && offline) return offline(*config, failure.text);
-  const auto* hint = config ? " (it may still run with another host.data_dir)" : "";
+  const auto* hint = config ? " (it may still run with another host.data_dir or "
+                              "host.control_socket, which only a restart changes)"
+                            : "";
   return report(target.output, kNoServer, failure.text + hint);
 }
 

@@ -171,7 +171,7 @@ class WithoutServer(CommandLine):
         sentence = (
             'no server answers at data/control.sock: is it running? '
             'Start it with "switchyard serve", or name its socket with --socket '
-            '(it may still run with another host.data_dir)')  # fmt: skip
+            '(it may still run with another host.data_dir or host.control_socket, which only a restart changes)')  # fmt: skip
         self.expect(NO_SERVER, "", f"switchyard: {sentence}\n", "status")
         done = self.run_command("status", "--json")
         self.assertEqual((done.returncode, json.loads(done.stdout), done.stderr), (NO_SERVER, {"error": sentence}, ""))
