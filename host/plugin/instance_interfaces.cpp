@@ -19,37 +19,40 @@ OrRefusal<void> InstanceInterfaces::provide(const std::vector<ProvidedInterface>
 }
 
 OrRefusal<void> InstanceInterfaces::take_table(const ProvidedInterface& provided) {
-  struct Taking {
-    const void* table = nullptr;
-    std::vector<std::string> refused;
-  };
-
   if (owner_.shared.interfaces.knows(provided.interface, plugin_.instance()))
     return refuse(SameInstance, owner_.plugin, {provided.interface});
-  const auto taking = std::make_shared<Taking>();
+  const auto table = std::make_shared<const void*>();
   auto queried = call_(
       "query()",
-      [taking,
-       provided,
-       api = &plugin_.table(),
-       of = plugin_.instance(),
-       journal = &owner_.shared.journal](sy_error*) -> sy_status {
-        taking->table = api->query(of, provided.interface.c_str());
-        if (taking->table == nullptr || !provided.registrar) return SY_OK;
-        const auto* registrar = static_cast<const sy_registrar*>(taking->table);
-        taking->refused = journal->attach(provided.interface, registrar, of);
+      [table, id = provided.interface, api = &plugin_.table(), of = plugin_.instance()](sy_error*) {
+        *table = api->query(of, id.c_str());
         return SY_OK;
       });
-  if (!queried) { // it may hang in a registration
-    owner_.shared.journal.abandon(provided.interface, plugin_.instance());
-    return queried;
+  if (!queried) return queried;
+  if (*table == nullptr) return refuse(InterfaceMissing, owner_.plugin, {provided.interface});
+  if (provided.registrar) {
+    const auto* registrar = static_cast<const sy_registrar*>(*table);
+    if (auto bound = attach(provided.interface, registrar); !bound) return bound;
   }
-  if (taking->table == nullptr) {
-    return refuse(InterfaceMissing, owner_.plugin, {provided.interface});
+  given_.push_back({provided.interface, *table, provided.minor});
+  return {};
+}
+
+/// A call of its own: a query() that returns late is to make nobody a registrar.
+OrRefusal<void> InstanceInterfaces::attach(const std::string& id, const sy_registrar* registrar) {
+  auto& journal = owner_.shared.journal;
+  const auto refused = std::make_shared<std::vector<std::string>>();
+  auto bound =
+      call_("bind()", [refused, id, registrar, &journal, of = plugin_.instance()](sy_error*) {
+        *refused = journal.attach(id, registrar, of);
+        return SY_OK;
+      });
+  if (!bound) {
+    journal.abandon(id, plugin_.instance());
+    return bound;
   }
-  given_.push_back({provided.interface, taking->table, provided.minor});
-  for (const auto& clause : taking->refused) {
-    unbound_.push_back(provided.interface + ' ' + clause);
+  for (const auto& clause : *refused) {
+    unbound_.push_back(id + ' ' + clause);
     owner_.shared.log.write(
         owner_.plugin, SY_LOG_ERROR, "registration refused interface=" + unbound_.back());
   }

@@ -68,6 +68,7 @@ private:
   };
 
   OrRefusal<void> take_table(const ProvidedInterface& provided);
+  [[nodiscard]] OrRefusal<void> attach(const std::string& id, const sy_registrar* registrar);
   std::optional<std::string> remove_registrations(std::vector<Given> ended);
 
   const ControlCaller& call_;

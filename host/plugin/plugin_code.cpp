@@ -1,4 +1,5 @@
 #include <host/plugin/descriptor.hpp>
+#include <host/plugin/keep_for_ever.hpp>
 #include <host/plugin/plugin_code.hpp>
 
 #include <functional>
@@ -32,7 +33,10 @@ OrRefusal<PluginCode> PluginCode::load(const ControlCaller& call, const StagedPl
   const auto loaded = call_loader(call, "dlopen()", [library, plugin] {
     *library = Library::open(plugin.name, plugin.path, plugin.staged, plugin.verified.platform);
   });
-  if (!loaded) return loaded.error();
+  if (!loaded) {
+    if (loaded.error().code == RefusalCode::CallHung) keep_for_ever(library); // should it return
+    return loaded.error();
+  }
   if (!*library) return library->error();
   const auto [code, offset] = Library::code_of(plugin.staged);
   return PluginCode{
@@ -49,14 +53,16 @@ std::optional<std::string> PluginCode::unload(const ControlCaller& call) {
     isolated_.reset();
     return std::nullopt;
   }
+  // The call has it: one that returns late unmaps it all the same, and others get its addresses.
   const auto gone = std::make_shared<bool>(false);
-  const auto unloading = std::make_shared<Library>(std::exchange(library_, {}));
-  const auto unloaded =
-      call_loader(call, "dlclose()", [gone, unloading] { *gone = unloading->unload(); });
-  if (!unloaded && unloaded.error().code != RefusalCode::CallHung) unloading->retain();
+  const auto leaving = std::make_shared<PluginCode>(std::move(*this));
+  const auto unloaded = call_loader(call, "dlclose()", [gone, leaving] {
+    *gone = leaving->library_.unload();
+    if (!*gone) leaving->stay();
+  });
+  if (!unloaded && unloaded.error().code != RefusalCode::CallHung) leaving->stay();
   if (!unloaded) return unloaded.error().text;
   if (*gone) return std::nullopt;
-  unloading->retain();
   return "the loader keeps it mapped";
 }
 

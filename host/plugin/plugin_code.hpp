@@ -33,7 +33,7 @@ public:
   /// What stands in for it; null when it is in this process.
   [[nodiscard]] IsolatedCode* isolated() const noexcept { return isolated_.get(); }
 
-  /// Unloads it. Nothing, or why it stays in memory: then stay() has to follow.
+  /// Unloads it. Nothing, or why it stays in memory; stay() changes nothing after that.
   [[nodiscard]] std::optional<std::string> unload(const ControlCaller& call);
 
   /// It stays until the process ends.

@@ -106,6 +106,13 @@ __attribute__((constructor)) static void construct(void) {
 }
 #endif
 
+#if defined(WAIT_IN)
+__attribute__((WAIT_IN)) static void wait_at_gate(void) {
+  char byte = 0;
+  if (read(atoi(getenv("GATE")), &byte, 1) != 0) abort();
+}
+#endif
+
 #if defined(MISSING_SYMBOL)
 int no_such_function(void) __asm__("_ZN2no13such_functionEv"); /* as C++ would name it */
 #endif

@@ -2,7 +2,7 @@ switchyard_test(host_plugin_file_test
   SOURCES elf_test.cpp manifest_test.cpp refusal_test.cpp verify_test.cpp
   USES switchyard::host_plugin_file)
 switchyard_test(host_plugin_test
-  SOURCES control_call_test.cpp handed_over_test.cpp library_test.cpp order_test.cpp plugin_set_test.cpp probe_test.cpp staging_test.cpp trust_test.cpp
+  SOURCES control_call_test.cpp handed_over_test.cpp late_return_test.cpp library_test.cpp order_test.cpp plugin_set_test.cpp probe_test.cpp staging_test.cpp trust_test.cpp
     ../broken_plugins/probe_main.cpp
   USES switchyard::host_plugin ${CMAKE_DL_LIBS})
 foreach(test host_plugin_file_test host_plugin_test)
