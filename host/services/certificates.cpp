@@ -16,6 +16,10 @@ std::string_view view(sy_string text) {
   return text.size == 0 ? std::string_view{} : std::string_view{text.data, text.size};
 }
 
+sy_status too_late(sy_error* error) noexcept {
+  return fail(error, SY_CANCELLED, "the plugin has stopped");
+}
+
 sy_status
 install_for(InstanceServices& owner, const sy_tls_identity& identity, sy_error* error) noexcept {
   if (!SY_HAS(&identity, sy_tls_identity, client_roots) ||
@@ -35,6 +39,10 @@ install_for(InstanceServices& owner, const sy_tls_identity& identity, sy_error* 
   const ServerNames::Owner named{
       &owner, owner.plugin, [&owner] { return owner.serves && !owner.draining; }};
   const auto problem = owner.shared.server_names->install(named, name, *std::move(read));
+  if (owner.phase == ServicePhase::Stopped) { // it has been given up meanwhile
+    owner.shared.server_names->remove(&owner, name);
+    return too_late(error);
+  }
   return problem.empty() ? SY_OK : fail(error, SY_EXISTS, problem);
 }
 
@@ -44,9 +52,7 @@ sy_status install(
     sy_tls_certificate** certificate,
     sy_error* error) noexcept {
   auto& owner = InstanceServices::of(host);
-  if (owner.phase == ServicePhase::Stopped) {
-    return fail(error, SY_CANCELLED, "the plugin has stopped");
-  }
+  if (owner.phase == ServicePhase::Stopped) return too_late(error);
   for (const auto& installed : owner.certificates) { // else removing one would remove both
     if (installed->name == view(identity->server_name))
       return fail(error, SY_EXISTS, installed->name + " is installed already: use replace");
@@ -62,6 +68,7 @@ sy_status install(
 
 sy_status replace(
     sy_tls_certificate* certificate, const sy_tls_identity* identity, sy_error* error) noexcept {
+  if (certificate->owner.phase == ServicePhase::Stopped) return too_late(error);
   if (view(identity->server_name) != certificate->name) {
     return fail(error, SY_INVALID, "another name than " + certificate->name);
   }
