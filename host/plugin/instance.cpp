@@ -93,6 +93,7 @@ struct Instance::State {
   bool lacks_key = false;
   bool lost = false;
   bool retained = false;
+  bool drains_in_process = false; ///< it is isolated, and had one when its drain began
   std::string must_stay;   ///< why a provider may yet read what it has registered; empty: none
   std::uint32_t share = 0; ///< of a Canary
 
@@ -113,6 +114,10 @@ struct Instance::State {
 
   [[nodiscard]] StagedPlugin staged() const {
     return {config.name, path, file->path(), file->sha256(), generation, *verified, false, coming};
+  }
+
+  [[nodiscard]] bool has_process() const {
+    return code->isolated() != nullptr && code->isolated()->standing().process != 0;
   }
 
   void log(sy_log_level level, std::string_view line) const {
@@ -262,6 +267,8 @@ struct Instance::State {
   void end() {
     if (!code || retained) return;
     if (!must_stay.empty()) return retain(must_stay);
+    if (drains_in_process && !has_process())
+      force("lost its process in its drain: " + code->isolated()->standing().last_end);
     if (services) {
       if (const auto reason = end_services()) return retain(*reason);
     }
@@ -574,6 +581,7 @@ void Instance::drain(std::uint64_t deadline, std::function<void()> done) {
   if (s.state == PluginState::Draining) return s.drain_end->tell(std::move(done));
   if (!has_clients(s.state) && s.state != PluginState::Started) return done();
   s.state = PluginState::Draining;
+  s.drains_in_process = s.has_process();
   s.services->draining = true;
   s.services->cancel_dials();
   s.drain_end = std::make_shared<DrainEnd>();

@@ -410,7 +410,7 @@ class Versions(VersionCase):
 
     INSTALLED = ("swapped_good", "swapped_crash_in_serve", "swapped_fail_in_init", "swapped_hang_in_init", "swapped_shout_in_init", "swapped_unwell",
                  "swapped_answers", "swapped_no_answer", "swapped_close_at_once", "swapped_hang_in_serve", "swapped_slow_to_begin", "swapped_backtrace",
-                 "swapped_slow_in_serve", "swapped_crash_in_destructor")
+                 "swapped_slow_in_serve", "swapped_crash_in_destructor", "swapped_block_in_drain")
 
     def write(self, host=(), limits=(), swap=(), **settings):
         settings = {"library": self.good, "isolation": "process", **settings}
@@ -641,6 +641,13 @@ class Versions(VersionCase):
         process = self.start()
         self.kill_and_see_it_back()
         self.assertEqual(self.says(), b"slow_to_begin\n")
+        process.stop()
+
+    def test_a_process_that_ends_in_its_drain_is_told_of(self):
+        self.write(library=self.directory / "swapped_block_in_drain.so", limits={"control_timeout": "4s" if SANITIZED else "2s"})
+        process = self.start()
+        self.swap(self.good)
+        self.assertRegex(self.ask("plugin", "why", "swapped"), r"generation 1 .*lost its process in its drain: drain\(\) did not return within")
         process.stop()
 
     def test_one_that_does_not_start_is_refused_as_in_the_server(self):
