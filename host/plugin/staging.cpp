@@ -240,6 +240,7 @@ OrRefusal<void> StagingDirectory::judge(const std::string& data_dir) {
   const auto user = ::geteuid() == 0 ? found.st_uid : ::geteuid();
   if (auto refusal = made ? judge_staging(path, user) : judge_data_dir(path, user))
     return *std::move(refusal);
+  if (!made && !lets_code_run(data_dir)) return refuse(StagingNoExec, "", {path});
   return {};
 }
 

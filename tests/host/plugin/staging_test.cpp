@@ -161,8 +161,10 @@ TEST(Staging, SaysThatThereIsNoRoomAndKeepsNoHalfCopy) {
 TEST(Staging, SaysThatNoCodeCanRunThere) {
   const Yard yard;
   if (!mount_at(yard.data_dir(), MS_NOEXEC, nullptr)) GTEST_SKIP() << "only root can mount";
+  const auto foreseen = StagingDirectory::judge(yard.data_dir());
   const auto directory = StagingDirectory::open(yard.data_dir());
   ASSERT_FALSE(directory);
+  EXPECT_EQ(foreseen ? "" : foreseen.error().text, directory.error().text);
   EXPECT_EQ(
       directory.error().text,
       yard.data_dir().string() + "/plugins is on a file system without the right to execute "
