@@ -120,11 +120,10 @@ std::vector<std::string> SwapRecords::overlay(Config& config) {
   for (const auto& plugin : config.plugins) {
     const auto found = records_.find(plugin.name);
     if (found == records_.end() || !found->second.on_trial) continue;
-    const auto tried = *found->second.on_trial;
     sentences.push_back(
-        about(plugin.name, tried) + " has not come to the end of its trial, and is not started");
+        about(plugin.name, *found->second.on_trial) +
+        " has not come to the end of its trial, and is not started");
     static_cast<void>(taken_back(plugin, config));
-    exchange_undone(plugin.name, tried.version);
   }
   for (auto& plugin : config.plugins) {
     const auto found = records_.find(plugin.name);
@@ -169,9 +168,13 @@ std::vector<std::string> SwapRecords::steps_back(const Config& config) const {
   for (const auto& plugin : config.plugins) {
     const auto found = records_.find(plugin.name);
     if (found == records_.end() || !found->second.one_way) continue;
-    const auto sha256 = sha256_of(host::source_of(config.host, plugin));
-    if (const auto judged = no_step_back(plugin.name, sha256.value_or("")); !judged)
-      sentences.push_back(judged.error().text);
+    const auto file = host::source_of(config.host, plugin);
+    const auto sha256 = hash_file(file);
+    if (!sha256 && ::access(file.c_str(), R_OK) != 0) continue; // nor will it be loaded
+    const auto judged =
+        sha256 ? no_step_back(plugin.name, *sha256)
+               : refuse(RefusalCode::FileUnreadable, plugin.name, {file, sha256.error().message()});
+    if (!judged) sentences.push_back(judged.error().text);
   }
   return sentences;
 }
@@ -319,6 +322,7 @@ std::string SwapRecords::taken_back(const PluginConfig& plugin, const Config& co
     } else if (!configured.empty() && former) {
       record.now.configured |= !former.mapped() || in_place(*former.mapped()).empty();
     }
+    if (record.before) record.undone = record.on_trial->version;
     record.on_trial.reset();
     if (record.now.configured && !record.before) records_.erase(found); // it was for the trial
     save();

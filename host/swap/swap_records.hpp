@@ -52,7 +52,8 @@ public:
   /// `config`'s own, if it can be used. A sentence for each, whether it is or not.
   [[nodiscard]] std::vector<std::string> overlay(Config& config);
 
-  /// A sentence for each plugin whose one-way swap a start with the overlaid `config` would undo.
+  /// A sentence for each plugin whose one-way swap a start with the overlaid `config` would undo,
+  /// or might: its file cannot be read for the moment.
   [[nodiscard]] std::vector<std::string> steps_back(const Config& config) const;
 
   /// Refuses the very bytes that the last swap of `plugin` has left one way.
@@ -93,9 +94,9 @@ public:
   /// It is refused before it has had a client: all is as before on_trial().
   void withdrawn(const std::string& plugin);
 
-  /// It was not good: what was before it is in use again. Returns as committed() what is in the
-  /// place of the plugin's library: an upgrade may have exchanged that, or an edit of
-  /// `config.file` that no reload has read yet.
+  /// It was not good, which is noted as by exchange_undone(): what was before it is in use again.
+  /// Returns as committed() what is in the place of the plugin's library: an upgrade may have
+  /// exchanged that, or an edit of `config.file` that no reload has read yet.
   std::string taken_back(const PluginConfig& plugin, const Config& config);
 
   /// Notes the `version` whose swap was taken back; empty: the operator knows what serves.

@@ -3,8 +3,10 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <tests/host/broken_plugins/yard.hpp>
 
 #include <cerrno>
+#include <filesystem>
 
 namespace switchyard::host {
 namespace {
@@ -46,6 +48,34 @@ TEST(SwapRecords, AreNotBlamedForAFullDisk) {
     records->add_way_out(config, problems);
     EXPECT_EQ(problems.size(), sentences) << error;
   }
+}
+
+/// As a server has left it for plugin "a".
+SwapRecords left_in(const Yard& yard, const SwapRecord& record) {
+  std::filesystem::create_directory(yard.data_dir());
+  write_file(yard.data_dir() / "swapped.json", to_text({{"a", record}}));
+  return *SwapRecords::open(yard.data_dir());
+}
+
+TEST(SwapRecords, NoteWhatIsTakenBackInTheWriteThatEndsItsTrial) {
+  Yard yard;
+  auto record = swapped();
+  record.on_trial = KeptVersion{"/d/kept/a-3.so", "33", "0.3.0", "/x/a.so", false};
+  const auto& plugin = yard.enable("a");
+  static_cast<void>(left_in(yard, record).taken_back(plugin, yard.config));
+  EXPECT_EQ(SwapRecords::open(yard.data_dir())->exchange_undone("a", ""), "0.3.0");
+}
+
+TEST(SwapRecords, TakeNoFileThatTheyCannotReadPastAOneWaySwap) {
+  Yard yard;
+  auto record = swapped();
+  record.one_way = true;
+  const auto records = left_in(yard, record);
+  yard.enable("a");
+  EXPECT_THAT(records.steps_back(yard.config), testing::IsEmpty())
+      << "its start says it is missing";
+  std::filesystem::create_directory(yard.plugin_dir() / "a.so"); // EISDIR stands for ENFILE
+  EXPECT_THAT(records.steps_back(yard.config), testing::ElementsAre(HasSubstr("cannot be read")));
 }
 
 TEST(SwapRecords, AreWholeOrRefused) {
