@@ -216,12 +216,6 @@ std::optional<CrashRecord> read_crash_record(const std::string& file) {
   return parse_crash_record(text);
 }
 
-std::optional<CrashRecord> take_crash_record(const std::string& file) {
-  auto crash = read_crash_record(file);
-  ::unlink(file.c_str());
-  return crash;
-}
-
 } // namespace switchyard::host
 
 /// In front of libc's, which runs the static destructors of all plugins before any handler of ours:

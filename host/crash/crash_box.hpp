@@ -37,9 +37,6 @@ void allow_exit() noexcept;
 /// The record that a process before this one has left in `file`. Nothing when it has not crashed.
 [[nodiscard]] std::optional<CrashRecord> read_crash_record(const std::string& file);
 
-/// The same, and the file is removed.
-[[nodiscard]] std::optional<CrashRecord> take_crash_record(const std::string& file);
-
 /// The text of a record. Pure; anything but what a crash writes gives nothing.
 [[nodiscard]] std::optional<CrashRecord> parse_crash_record(std::string_view text);
 

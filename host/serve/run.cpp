@@ -105,7 +105,7 @@ public:
     if (!records) return records.error();
     records_.emplace(*std::move(records));
     const auto file = config_.host.data_dir + "/crash";
-    if (const auto crash = take_crash_record(file)) {
+    if (const auto crash = read_crash_record(file)) {
       log_->error(
           "the server before this one has crashed signal={} plugin={} generation={} "
           "function=\"{}\"",
@@ -113,8 +113,12 @@ public:
           crash->plugin,
           crash->generation,
           crash->function);
-      if (const auto sentence = records_->crashed(*crash)) log_->error("{}", *sentence);
+      const auto sentence = records_->crashed(*crash);
+      if (const auto& unsaved = records_->unsaved(); !unsaved.empty())
+        return "that crash cannot be counted, and " + unsaved + "; mend that and start again";
+      if (sentence) log_->error("{}", *sentence);
     }
+    ::unlink(file.c_str());
     // "critical", in the words of sd-daemon(3)
     if (!install_crash_box(file, everything_.format() == LogFormat::Journal ? "<2>" : ""))
       log_->warn("a crash would leave no record: {}", file);

@@ -146,8 +146,7 @@ TEST_F(CrashBox, NamesThePluginWhoseCodeRan) {
   EXPECT_THAT(said, HasSubstr("switchyard: crashed signal=11 (SIGSEGV) thread="));
   EXPECT_THAT(said, HasSubstr(" in plugin netrpc generation 3 at offset 0x"));
   EXPECT_THAT(said, HasSubstr(" sha256=abcd; last call into a plugin: serve() of plugin netrpc\n"));
-  EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGSEGV, "serve()"}));
-  EXPECT_EQ(take_crash_record(file()), std::nullopt) << "it is taken once";
+  EXPECT_EQ(read_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGSEGV, "serve()"}));
 }
 
 TEST_F(CrashBox, FindsThePluginThatHasCalledWhatCrashed) {
@@ -161,7 +160,7 @@ TEST_F(CrashBox, FindsThePluginThatHasCalledWhatCrashed) {
   EXPECT_THAT(said, HasSubstr("signal=6 (SIGABRT)"));
   EXPECT_THAT(said, HasSubstr(" in a call of plugin netrpc generation 3 at offset 0x4"));
   EXPECT_THAT(said, HasSubstr("; no call into a plugin was under way on this thread\n"));
-  EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
+  EXPECT_EQ(read_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
 }
 
 TEST_F(CrashBox, TakesNoCallThatHasEndedForOneUnderWay) {
@@ -189,7 +188,7 @@ TEST_F(CrashBox, FindsThePluginThatHasCalledThroughAWildPointer) {
       code.call(reinterpret_cast<void (*)()>(wild)); // NOLINT: that is the fault
     };
     EXPECT_EQ(crash(call), SIGSEGV);
-    EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGSEGV, ""})) << wild;
+    EXPECT_EQ(read_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGSEGV, ""})) << wild;
   }
 }
 
@@ -202,7 +201,7 @@ TEST_F(CrashBox, EndsAlthoughTheUnwinderIsHeldByWhatHasCrashed) {
     _Unwind_Backtrace([](_Unwind_Context*, void*) { return _URC_NO_REASON; }, nullptr);
   };
   EXPECT_EQ(crash(under_its_lock), SIGSEGV);
-  EXPECT_TRUE(take_crash_record(file()));
+  EXPECT_TRUE(read_crash_record(file()));
 }
 
 TEST_F(CrashBox, NamesThePluginThatHasLeftNoFrame) {
@@ -212,7 +211,7 @@ TEST_F(CrashBox, NamesThePluginThatHasLeftNoFrame) {
     noted(code.begin);
     std::abort();
   });
-  EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
+  EXPECT_EQ(read_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
 }
 
 TEST_F(CrashBox, MakesACrashOfAnExitOnTheMainThreadToo) {
@@ -223,7 +222,7 @@ TEST_F(CrashBox, MakesACrashOfAnExitOnTheMainThreadToo) {
     code.call([] { std::exit(0); });
   };
   EXPECT_EQ(crash(leave), SIGABRT);
-  EXPECT_EQ(take_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
+  EXPECT_EQ(read_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGABRT, ""}));
 }
 
 TEST_F(CrashBox, MakesACrashOfEveryWayToExitThatRunsHandlers) {
@@ -245,7 +244,7 @@ TEST_F(CrashBox, BlamesNobodyForWhatIsNobodys) {
       }),
       SIGSEGV);
   EXPECT_THAT(said, HasSubstr(" outside of every plugin at 0x"));
-  EXPECT_EQ(take_crash_record(file()), (CrashRecord{"", 0, "", SIGSEGV, ""}));
+  EXPECT_EQ(read_crash_record(file()), (CrashRecord{"", 0, "", SIGSEGV, ""}));
 }
 
 TEST_F(CrashBox, LeavesASignalThatIsSentAsItIs) {
@@ -278,8 +277,8 @@ TEST_F(CrashBox, HasRoomForItsRecordBeforeTheDiskIsFull) {
 
 TEST_F(CrashBox, LeavesNothingWhenNothingHappens) {
   EXPECT_EQ(crash([] {}), 0);
-  EXPECT_EQ(take_crash_record(file()), std::nullopt);
-  EXPECT_EQ(take_crash_record(directory + "/none"), std::nullopt);
+  EXPECT_EQ(read_crash_record(file()), std::nullopt);
+  EXPECT_EQ(read_crash_record(directory + "/none"), std::nullopt);
 }
 
 TEST(Boundary, GoesBackToTheOneBefore) {
