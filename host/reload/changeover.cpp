@@ -132,6 +132,21 @@ bool turn_clients_away(const ReloadDraft& draft) {
 
 } // namespace
 
+/// One that may be one way comes last, for it writes at once.
+ReloadFault put_on_trial(ReloadDraft& draft) {
+  ReloadFault fault;
+  draft.records().at_once([&] {
+    for (const bool exclusive : {false, true}) {
+      for (const auto& fresh : draft.fresh) {
+        if (fresh.joins || (fresh.hand_over != nullptr) != exclusive) continue;
+        const auto noted = draft.records().on_trial(*fresh.plugin, *fresh.wanted, draft.next.host);
+        if (!noted) fault = draft.at(*fresh.wanted, noted);
+      }
+    }
+  });
+  return fault;
+}
+
 ReloadFault bring_up(ReloadDraft& draft, FreshPlugin& fresh) {
   auto& generation = *fresh.generation;
   if (fresh.joins) {
@@ -143,8 +158,7 @@ ReloadFault bring_up(ReloadDraft& draft, FreshPlugin& fresh) {
     if (done) done = generation.publish();
     return draft.at(*fresh.wanted, done);
   }
-  auto done = draft.records().on_trial(*fresh.plugin, *fresh.wanted, draft.next.host);
-  if (done) done = generation.stand_by();
+  auto done = generation.stand_by();
   if (done && !fresh.hand_over) done = begin_work(*fresh.plugin, nullptr);
   if (done && !fresh.hand_over) done = prove(draft, generation);
   return draft.at(*fresh.wanted, done);
@@ -207,8 +221,10 @@ std::string undo_reload(ReloadDraft& draft, const std::string& why, const SeeOut
       plugin.discard();
     }
   }
-  for (const auto& fresh : draft.fresh)
-    draft.records().withdrawn(fresh.wanted->name);
+  draft.records().at_once([&] {
+    for (const auto& fresh : draft.fresh)
+      draft.records().withdrawn(fresh.wanted->name);
+  });
   return lost;
 }
 

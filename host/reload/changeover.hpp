@@ -10,6 +10,10 @@ namespace switchyard::host {
 /// Sees `generation` out of the process: host/swap/departure.hpp.
 using SeeOut = std::function<void(Generations& plugin, Instance& generation)>;
 
+/// Records all of `draft.fresh` in one write, before any is loaded: a crash of the first is not to
+/// leave the next start the new versions of the others.
+[[nodiscard]] ReloadFault put_on_trial(ReloadDraft& draft);
+
 /// Brings one of `draft.fresh` up to where it could serve; an exclusive one only to where it can
 /// take over. One that joins gives its interfaces already, even those of one that is to go: those
 /// that come after it may need them.

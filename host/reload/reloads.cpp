@@ -69,7 +69,7 @@ public:
 private:
   /// One step of the main thread: between two of them others are heard.
   struct Step {
-    std::string phase;
+    std::string phase;  ///< empty: the answer has no line for it
     std::string plugin; ///< that it is about, if it is about one
     std::function<ReloadFault()> run;
   };
@@ -130,6 +130,7 @@ ReloadFault Reloads::Reload::plan() {
     steps_.push_back({"probed", fresh.name(), probe});
   }
   if (draft_.dry_run) return std::nullopt;
+  steps_.push_back({"", "", [this] { return put_on_trial(draft_); }});
   for (auto& fresh : draft_.fresh)
     steps_.push_back({"healthy", fresh.name(), [this, &fresh] { return bring_up(draft_, fresh); }});
   steps_.push_back({"flipped", "", [this] { return flip_reload(draft_, see_out_); }});
@@ -148,7 +149,7 @@ void Reloads::Reload::step() {
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - begun);
   json::object line{{"phase", step.phase}, {"took_us", took.count()}};
   if (!step.plugin.empty()) line["plugin"] = step.plugin;
-  reply_.say(std::move(line));
+  if (!step.phase.empty()) reply_.say(std::move(line));
   if (steps_.empty()) return finish();
   post_step();
 }

@@ -538,7 +538,10 @@ void SwapRecords::save_again() {
 
 /// A start that does not know of such a swap gives the new version's data to the old one.
 OrRefusal<void> SwapRecords::save_for_one_way(std::string_view plugin) {
-  if (const auto problem = save()) return refuse(RefusalCode::Unrecorded, plugin, {*problem});
+  const auto gathers = std::exchange(gathers_, false);
+  const auto problem = save();
+  gathers_ = gathers;
+  if (problem) return refuse(RefusalCode::Unrecorded, plugin, {*problem});
   return {};
 }
 

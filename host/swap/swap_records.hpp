@@ -141,6 +141,7 @@ public:
   [[nodiscard]] const std::string& unsaved() const noexcept { return unsaved_; }
 
   /// What `changes` does to them reaches the disk in one write, behind it: all, or nothing.
+  /// Only what is one way is not put off.
   void at_once(const std::function<void()>& changes);
 
   /// Tries again what is unsaved().

@@ -2,11 +2,12 @@
 """What outlives the process of versions that were swapped in."""
 
 import hashlib
+import json
 import shutil
 import signal
 import unittest
 
-from server import BINARY, SANITIZED, command, configuration
+from server import BINARY, PLUGINS, SANITIZED, command, configuration
 from process import Process, settles
 from versions import VersionCase
 
@@ -743,6 +744,38 @@ class Crashes(VersionCase):
 
     def test_so_do_those_in_a_reload(self):
         self.crashes_before_the_answer_to("reload")
+
+    def test_in_a_reload_leave_nothing_of_it(self):
+        echo = self.install(PLUGINS / "echo.so", "echo.so")
+        self.file.write_text(configuration(self.directory, plugins={"swapped": {"library": self.good}, "echo": {"library": echo}}))
+        process = self.start()
+        serving = lambda: [plugin["sha256"] for plugin in json.loads(self.ask("status", "--json"))["plugins"]]
+        before = serving()
+        self.install(self.directory / "swapped_trap_in_activate.so", self.good.name)
+        with echo.open("ab") as end:
+            end.write(b"\0")  # another version, whose turn does not come
+        self.addCleanup(Process([BINARY, "reload", "--socket", self.socket]).kill)
+        self.assertEqual(process.wait(), -signal.SIGILL)
+        process = self.start()
+        self.assertEqual(serving(), before)
+        process.stop()
+
+    def test_are_not_forgotten_by_a_start_on_a_full_disk(self):
+        self.write()
+        process = self.start()
+        self.swap(self.bad)
+        self.crash(process)
+        self.crash(self.start())
+        without_room = Process(["prlimit", "--fsize=0", BINARY, "serve", "--config", self.file])
+        self.addCleanup(without_room.kill)
+        self.assertEqual(without_room.wait(), 1)
+        self.assertRegex(without_room.log, "cannot be counted, .*swapped.json cannot be written: .*; mend that")
+        process = self.start()
+        self.assertIn("has crashed 2 times: it is quarantined", process.log)
+        process.stop()
+        process = self.start()
+        self.assertNotIn("the server before this one has crashed", process.log, "it is taken once")
+        process.stop()
 
     def test_are_not_waited_for_of_what_was_refused(self):
         self.write()
