@@ -53,6 +53,19 @@ ReloadFault foresee_restarts(ReloadDraft& draft) {
   return std::nullopt;
 }
 
+/// Or the dry run would pass for the proof of a restart.
+void foresee_untried(ReloadDraft& draft) {
+  for (const auto& fresh : draft.fresh) {
+    if (!fresh.generation->manifest()->exclusive) continue;
+    if (!fresh.joins && fresh.plugin->serving().origin().config.config == fresh.wanted->config)
+      continue;
+    draft.warn(
+        "plugin " + fresh.name() +
+        " is exclusive: whether it can take what its new config names (a directory, say) shows "
+        "only when it is to serve");
+  }
+}
+
 /// What the flip would say of plugins that keep their version, and so the one before it.
 void foresee_ways_back(ReloadDraft& draft) {
   for (const auto& wanted : draft.next.plugins) {
@@ -86,7 +99,10 @@ ReloadFault plan_reload(ReloadDraft& draft) {
     draft.warn(foresee_losses(*fresh.plugin, draft.plugins().dispatch()->routes, draft.routes));
   }
   if (auto fault = foresee_restarts(draft)) return fault;
-  if (draft.dry_run) foresee_ways_back(draft);
+  if (draft.dry_run) {
+    foresee_untried(draft);
+    foresee_ways_back(draft);
+  }
   return std::nullopt;
 }
 

@@ -225,6 +225,14 @@ class Exclusive(unittest.TestCase):
             self.assertTrue(settles(lambda: len(counting.numbers) > 10))
             counting.end()
 
+    def test_a_dry_run_says_what_it_has_not_tried(self):
+        with self.server() as server:
+            dry_run = lambda: command("reload", "--dry-run", "--socket", server.socket)
+            server.file.write_text(server.file.read_text().replace("exclusive_good.so", "exclusive_good_too.so"))
+            self.assertNotIn("is exclusive", dry_run())
+            server.file.write_text(server.file.read_text().replace("/counter", "/no/such/counter"))
+            self.assertIn("is exclusive: whether it can take what its new config names", dry_run())
+
     def test_says_first_that_there_is_no_way_back(self):
         with self.server() as server:
             words = ["exclusive", self.directory / "exclusive_one_way.so", "--socket", server.socket]
