@@ -313,7 +313,7 @@ void Swap::end(const Refusal& why) {
       bad ? SY_LOG_WARN : SY_LOG_INFO,
       "swap " + std::string{passed(phase_)} + " generation=" + std::to_string(generation_) +
           (bad ? " why=\"" + why.text + '"' : std::string{}));
-  if (bad && judged_) around_.records.exchange_undone(plugin_.name(), version_);
+  if (bad && judged_ && !restarts_) around_.records.exchange_undone(plugin_.name(), version_);
   json::object outcome{
       {"result", passed(phase_)},
       {"generation", generation_},

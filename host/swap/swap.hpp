@@ -63,6 +63,9 @@ public:
 
   [[nodiscard]] bool in_window() const noexcept { return phase_ == SwapPhase::Window; }
 
+  /// It is of a user, for the same bytes, because a provider has changed.
+  [[nodiscard]] bool restarts() const noexcept { return restarts_; }
+
   [[nodiscard]] const ControlReply& reply() const noexcept { return reply_; }
 
   /// Who is told when it is refused: one for each provider that wants the plugin restarted.

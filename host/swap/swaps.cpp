@@ -88,7 +88,8 @@ ControlReply Swaps::take_back(const std::string& name) {
   auto* plugin = around_.plugins.find(name);
   if (plugin == nullptr) return no_such(name);
   const auto open = swap_of(plugin);
-  if (!open) return go_back(*plugin);
+  // A restart has brought no version, and the generation before it has had another provider.
+  if (!open || (open->restarts() && open->in_window())) return go_back(*plugin);
   if (open->in_window() || open->in_canary()) return open->take_back();
   return failure(refuse(SwapUnderWay, name, {}).text);
 }

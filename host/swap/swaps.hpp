@@ -41,8 +41,9 @@ public:
   [[nodiscard]] ControlReply
   plan(const std::string& name, const std::string& library, bool canary = false);
 
-  /// Ends the canary or the window of the last swap with the generation before. When that is over:
-  /// begins a swap to the version before, unless the server has just taken one back itself.
+  /// Ends the canary or the window of the last swap with the generation before. When that is over,
+  /// or was of a restart: begins a swap to the version before, unless the server has just taken one
+  /// back itself.
   [[nodiscard]] ControlReply take_back(const std::string& name);
 
   /// Ends its canary, and does nothing else: that may have ended by itself a moment ago.

@@ -226,6 +226,48 @@ TEST_F(Swapping, RemembersAcrossARestartThatASwapWasTakenBack) {
   EXPECT_THAT(answer(swaps->take_back("alarm_well")), HasSubstr("has been taken back already"));
 }
 
+/// Its user has been swapped once, so that there is a version before.
+class SwappingAProvider : public Swapping {
+protected:
+  void SetUp() override {
+    yard.config.swap.window = 0ms;
+    start({"clock", "alarm_well"});
+    ASSERT_EQ(answer(swaps->swap("alarm_well", yard.put("alarm_restart"))), "");
+    run_until(*context, [&] { return plugin("alarm_well").live() == 1; });
+    yard.config.swap.window = 1h;
+  }
+
+  void await_restart(std::uint32_t generation) {
+    auto& user = plugin("alarm_well");
+    run_until(*context, [&] {
+      return user.serving().generation() == generation && user.leaving().empty();
+    });
+  }
+};
+
+TEST_F(SwappingAProvider, LeavesNoRestartToTakeBackByItself) {
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  await_restart(3);
+  EXPECT_THAT(answer(swaps->take_back("alarm_well")), HasSubstr("is in its rollback window"));
+  EXPECT_EQ(plugin("alarm_well").serving().generation(), 3U);
+
+  EXPECT_EQ(answer(swaps->take_back("clock")), "");
+  await_restart(4);
+  EXPECT_EQ(answer(swaps->take_back("alarm_well")), "");
+  EXPECT_EQ(plugin("alarm_well").serving().manifest()->id, "test.alarm_well");
+}
+
+TEST_F(SwappingAProvider, TakesNoFailedRestartForASwapThatWasTakenBack) {
+  yard.config.swap.health_interval = 1ms;
+  yard.config.swap.window = 0ms;
+  ASSERT_EQ(answer(swaps->swap("alarm_well", yard.put("alarm_tiring"))), "");
+  await_restart(3);
+  yard.config.swap.window = 1h;
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  run_until(*context, [&] { return plugin("clock").serving().generation() == 1; });
+  EXPECT_EQ(records.exchange_undone("alarm_well", ""), "");
+}
+
 TEST_F(Swapping, TakesAProviderBackWhenItsUserCannotBeRestarted) {
   yard.config.swap.window = 1h;
   start({"clock", "alarm_restart"});
