@@ -294,16 +294,20 @@ private:
         }};
   }
 
-  void drain(int signal) {
-    log_->info("stopping signal={}", signal);
+  void ask_for_time_to_stop() {
     auto longest = config_.limits.drain_timeout + 2 * config_.limits.control_timeout;
     for (const auto& plugin : server_.plugins().plugins()) // they are called one after the other
       plugin->each([&](Instance&) { longest += kCallsToEnd * config_.limits.control_timeout; });
     const auto time = std::chrono::duration_cast<std::chrono::microseconds>(longest + kStopMargin);
     tell_supervisor("STOPPING=1\nEXTEND_TIMEOUT_USEC=" + std::to_string(time.count()));
+  }
+
+  void drain(int signal) {
+    log_->info("stopping signal={}", signal);
+    ask_for_time_to_stop();
     reloads_->end();
     if (postponed_.cancel() != 0) hang_up(); // the log was to say how it ends: refused
-    swaps_->end();
+    swaps_->end([this] { ask_for_time_to_stop(); });
     // Shared with a plugin that drains too late and then tells nobody.
     server_.begin_drain([this, context = context_] { net::post(*context, [this] { drained(); }); });
     deadline_.expires_after(config_.limits.drain_timeout);

@@ -74,6 +74,10 @@ public:
   /// The operator goes back with it, for good: it has no window. Before its first step.
   void be_rollback() noexcept { rollback_ = true; }
 
+  /// Takes its next step now, up to the flip: for a server that ends, where none that is posted
+  /// runs.
+  void step();
+
   /// Its next step comes once those who wait at the control socket have been answered.
   void post_step();
 
@@ -89,7 +93,6 @@ public:
 private:
   using Clock = std::chrono::steady_clock;
 
-  void step();
   OrRefusal<void> perform();
   OrRefusal<void> flip();
   [[nodiscard]] boost::json::object line_of(std::string_view phase) const;

@@ -153,7 +153,11 @@ void Swaps::forget(const Generations& plugin) {
   outcomes_.erase(&plugin);
 }
 
-void Swaps::end() {
+void Swaps::end(const std::function<void()>& stepped) {
+  while (const auto restart = awaited_restart()) {
+    restart->step();
+    if (stepped) stepped();
+  }
   for (const auto& [plugin, swap] : decltype(current_){current_})
     swap->look_once_more();
   wanted_.reset();
@@ -162,6 +166,21 @@ void Swaps::end() {
     const auto kept = swap;
     kept->happen(SwapEvent::Ending, refuse(ServerEnds, plugin->name(), {}));
   }
+}
+
+/// One that has not flipped while its provider is in its window: if it fails, so would the next
+/// start with that provider. Else null.
+std::shared_ptr<Swap> Swaps::awaited_restart() const {
+  const auto is_judged = [this](const Generations* other) {
+    const auto open = swap_of(other);
+    return open && open->in_window() && !open->restarts();
+  };
+  for (const auto& [plugin, swap] : current_) {
+    if (swap->restarts() && !swap->in_window() &&
+        std::ranges::any_of(around_.plugins.related(*plugin), is_judged))
+      return swap;
+  }
+  return nullptr;
 }
 
 /// That has not ended; else null.

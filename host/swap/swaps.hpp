@@ -10,6 +10,7 @@
 #include <boost/json/object.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -72,11 +73,14 @@ public:
   /// The plugin is no more.
   void forget(const Generations& plugin);
 
-  /// The server stops: what has not been flipped is given up, and whoever leaves is left to it.
-  void end();
+  /// The server stops: the restarts for a provider in its window are seen through, with `stepped`
+  /// after each of their steps. Whatever else has not been flipped is given up, and whoever leaves
+  /// is left to the server.
+  void end(const std::function<void()>& stepped = {});
 
 private:
   ControlReply go_back(const Generations& plugin);
+  [[nodiscard]] std::shared_ptr<Swap> awaited_restart() const;
   [[nodiscard]] std::shared_ptr<Swap> swap_of(const Generations* plugin) const;
 
   [[nodiscard]] SwapStanding standing(const Generations& plugin) const;

@@ -784,6 +784,24 @@ TEST_F(Swapping, KeepsAProviderWhoseUserIsNotRestartedYetWhenTheServerStops) {
   EXPECT_THAT(outcome("clock"), HasSubstr("committed"));
 }
 
+TEST_F(Swapping, ButNotOneWithWhichItsUserCannotBeRestarted) {
+  start({"alarm_restart", "clock"});
+  std::filesystem::remove(plugin("alarm_restart").serving().staged());
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  swaps->end();
+  EXPECT_THAT(outcome("clock"), AllOf(HasSubstr("rolled back"), HasSubstr("is restarted with it")));
+}
+
+TEST_F(Swapping, WaitsAtTheStopForNoRestartThatDecidesNothing) {
+  yard.config.swap.window = 1h;
+  start({"alarm_restart", "clock", "one"});
+  EXPECT_EQ(answer(swaps->swap("one", "")), "");
+  EXPECT_EQ(answer(swaps->swap("clock", "")), "");
+  EXPECT_EQ(answer(swaps->take_back("clock")), "");
+  swaps->end([] { ADD_FAILURE() << "a step"; });
+  EXPECT_THAT(outcome("alarm_restart"), HasSubstr("the server stops"));
+}
+
 TEST_F(Swapping, GivesUpWhatIsNotFlippedWhenTheServerStops) {
   start({"one"});
   const auto reply = swaps->swap("one", "");
