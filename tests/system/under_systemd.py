@@ -25,7 +25,8 @@ def setUpModule():
     root = RootFileSystem()
     root.shell(f"{INSTALL} systemd {PACKAGE} && dpkg --purge switchyard")  # what it needs stays
     (root.path / "opt/plugins").mkdir()
-    for plugin in (PLUGINS / "echo.so", *(VERSIONS / f"swapped_{version}.so" for version in ("good", "hang_in_serve", "crash_in_serve"))):
+    on_trial = VERSIONS.parents[1] / "host/broken_plugins/fixtures/hang_in_check.so"
+    for plugin in (PLUGINS / "echo.so", on_trial, *(VERSIONS / f"swapped_{version}.so" for version in ("good", "hang_in_serve", "crash_in_serve"))):
         shutil.copy(plugin, root.path / "opt/plugins")
     machine = Process([
         "systemd-nspawn", "--directory", root.path, "--boot", "--private-network", "--register=no", "--keep-unit", "--link-journal=no", "--console=read-only",
@@ -103,10 +104,19 @@ class Package(Installed):
         self.assertRaises(ConnectionRefusedError, wire.dial, SERVER)
         self.assertEqual(shown("ActiveState"), "inactive")
 
+    def test_the_socket_comes_back_with_it(self):
+        self.hand_the_socket_to_systemd()
+        shell(f"dpkg --remove switchyard && dpkg --install {PACKAGE} && systemctl start switchyard")
+        self.assertEqual(shell("systemctl show --value --property ActiveState switchyard.socket"), "active")
+
     def test_purging_leaves_nothing_enabled(self):
         shell("systemctl enable switchyard")
         self.hand_the_socket_to_systemd()
         shell("dpkg --purge switchyard")
+        self.assertEqual(shell("find /etc/systemd/system -type l -name 'switchyard.*'"), "")
+
+    def test_nor_does_it_where_no_systemd_runs(self):
+        shell("systemctl enable switchyard && unshare --mount sh -ec 'mount -t tmpfs none /run && dpkg --purge switchyard'")
         self.assertEqual(shell("find /etc/systemd/system -type l -name 'switchyard.*'"), "")
 
 
@@ -118,6 +128,14 @@ class Unit(Installed):
         self.assertEqual(shell(f"stat --format %U /proc/{shown('MainPID')}"), "switchyard")
         self.stop()
         self.assertEqual(self.journal("err"), "")
+
+    def test_a_stop_is_no_crash_of_a_plugin_on_trial(self):
+        configure('[limits]\nprobe_timeout = "10s"\n[plugin.slow]\nlibrary = "/opt/plugins/hang_in_check.so"\n')
+        shell("systemctl start --no-block switchyard")
+        self.assertTrue(settles(lambda: "hang_in_check" in shell("cat /proc/[0-9]*/maps 2>/dev/null || true")))
+        shell("systemctl stop switchyard")
+        self.await_line("plugin slow: ", "err")
+        self.assertNotIn("crashed", self.journal())
 
     def test_a_start_fails_with_its_reason(self):
         configure("[nonsense]\n")
