@@ -19,6 +19,8 @@ using std::chrono::nanoseconds;
 
 constexpr std::size_t kWaitingMax = 1000; // calls of one channel without a connection
 constexpr std::uint64_t kReceiveDefault = 4U << 20;
+// A longer one is none: gRPC has its deadlines by the wall clock, whose nanoseconds end in 2262.
+constexpr nanoseconds kTimeoutMax = std::chrono::years{100};
 constexpr nanoseconds kLasted = std::chrono::seconds{10}; // then a connection was a good one
 // A connection without a call is kept as long as netrpc's. Its channel may be one that nobody can
 // close any more: of a generation that was replaced, and taken back.
@@ -108,8 +110,7 @@ sy_status ClientChannel::begin(
   }
   if (request.message.size > max_send_) return SY_LIMIT;
   const auto began = now();
-  const auto ever =
-      request.timeout > static_cast<std::uint64_t>((nanoseconds::max() - began).count());
+  const auto ever = request.timeout > static_cast<std::uint64_t>(kTimeoutMax.count());
   const auto due = ever ? nanoseconds::max()
                         : began + nanoseconds{static_cast<nanoseconds::rep>(request.timeout)};
 

@@ -275,6 +275,16 @@ TEST_F(Outgoing, WaitsForAConnectionUntilItsTime) {
   EXPECT_TRUE(patient.wait().status.ok());
 }
 
+TEST_F(Outgoing, TakesCenturiesForNoDeadline) {
+  Answer answer;
+  ASSERT_EQ(ask(answer, {}, std::uint64_t{150} * 365 * 24 * 3600 * kSecond), SY_OK);
+  connect();
+  const auto begun = service.take();
+  EXPECT_EQ(describe(begun.call).deadline, UINT64_MAX);
+  finish(begun.call, SY_GRPC_OK);
+  EXPECT_TRUE(answer.wait().status.ok());
+}
+
 TEST_F(Outgoing, FailsWithTheDialAndDialsAgainLater) {
   Answer first;
   ASSERT_EQ(ask(first), SY_OK);
