@@ -16,6 +16,9 @@ constexpr std::size_t kConnectionsMax = 32;
 // How long raft may take to answer what it was given before.
 constexpr std::chrono::seconds kRaftLimit{5};
 
+// For the answer to a restore that raft has done.
+constexpr std::chrono::milliseconds kAnswerLimit{500};
+
 // Connections to other servers are begun there.
 constexpr std::uint32_t kDiallingLoop = 0;
 
@@ -51,6 +54,7 @@ void ArchiveConnections::close() {
     }
     closed_ = true;
   }
+  static_cast<void>(answers_.wait(kAnswerLimit));
   end_work();
 }
 

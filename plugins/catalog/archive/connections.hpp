@@ -29,8 +29,9 @@ public:
   /// Takes connections from now on. Throws Failure. [control]
   void open();
 
-  /// Takes no more, and ends those there are. Throws Failure, and goes on, while raft has a restore
-  /// from here: that cannot be called back, and may take minutes. [control]
+  /// Takes no more, and ends those there are, after half a second at most for one that is owed an
+  /// answer. Throws Failure, and goes on, while raft has a restore from here: that cannot be called
+  /// back, and may take minutes. [control]
   void close();
 
   /// The same for good, whatever raft has. Throws Failure when raft does not answer what it was
@@ -56,6 +57,9 @@ public:
   /// Becomes SY_OK when the state here is not stale. [a thread of this]
   [[nodiscard]] std::future<sy_status> verify();
 
+  /// While it is held, close() waits a moment before it ends connections. [a thread of this]
+  [[nodiscard]] Outstanding::Token owe_answer() { return answers_.begin(); }
+
   /// Puts the state in `file` in the place of the cluster's, above `index` of the log. Becomes why
   /// not, empty once it has happened. [a thread of this]
   [[nodiscard]] std::future<std::string> restore(const StateFile& file, std::uint64_t index);
@@ -78,6 +82,7 @@ private:
   const InterfaceHandle<sy_raft_restore> restore_;
   Workers workers_;
   Outstanding outstanding_;                ///< what raft has still to say
+  Outstanding answers_;                    ///< that clients are owed for a restore
   std::atomic<std::size_t> dialogues_ = 0; ///< that are held, or wait for a thread
   std::set<Dialled*> dials_;               ///< under way; only their loop looks here
   std::mutex mutex_;

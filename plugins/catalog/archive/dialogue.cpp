@@ -241,6 +241,7 @@ void Dialogue::restore() {
   if (*mixed && knows_of_peers(source_of(file)))
     return fail("a server of the cluster is a Consul that does not know the peerings or exports in "
                 "this archive: remove such servers first");
+  const auto owed = connections_.owe_answer();
   const auto why = client_.wait(connections_.restore(file, meta->index));
   if (!why.empty()) return fail("Raft error when restoring snapshot: " + why);
   server_.host().log(
