@@ -7,6 +7,7 @@
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <atomic>
 #include <cerrno>
@@ -66,6 +67,16 @@ std::pair<FileDescriptor, std::string> make_file(const std::string& directory) {
     }
     return {std::move(file), std::move(path)};
   }
+}
+
+/// Of the file system in which `directory` would be made.
+bool is_mounted_noexec(const std::string& directory) {
+  struct statvfs mounted {};
+
+  auto above = absolute_path(directory);
+  while (::statvfs(above.c_str(), &mounted) != 0 && errno == ENOENT && above.has_relative_path())
+    above = above.parent_path();
+  return (mounted.f_flag & ST_NOEXEC) != 0;
 }
 
 /// Maps a page of a new file for execution, as the loader will.
@@ -236,11 +247,11 @@ OrRefusal<void> StagingDirectory::judge(const std::string& data_dir) {
   struct stat found {};
 
   const bool made = ::lstat(path.c_str(), &found) == 0 || errno != ENOENT; // else open() will
+  if (!made && is_mounted_noexec(path)) return refuse(StagingNoExec, "", {path});
   if (!made && ::stat(data_dir.c_str(), &found) != 0) return {};
   const auto user = ::geteuid() == 0 ? found.st_uid : ::geteuid();
   if (auto refusal = made ? judge_staging(path, user) : judge_data_dir(path, user))
     return *std::move(refusal);
-  if (!made && !lets_code_run(data_dir)) return refuse(StagingNoExec, "", {path});
   return {};
 }
 

@@ -161,6 +161,7 @@ TEST(Staging, SaysThatThereIsNoRoomAndKeepsNoHalfCopy) {
 TEST(Staging, SaysThatNoCodeCanRunThere) {
   const Yard yard;
   if (!mount_at(yard.data_dir(), MS_NOEXEC, nullptr)) GTEST_SKIP() << "only root can mount";
+  EXPECT_FALSE(StagingDirectory::judge(yard.data_dir() / "not/made/yet"));
   const auto foreseen = StagingDirectory::judge(yard.data_dir());
   const auto directory = StagingDirectory::open(yard.data_dir());
   ASSERT_FALSE(directory);
