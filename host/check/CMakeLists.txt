@@ -1,6 +1,6 @@
 # What `plugin check` puts a plugin through: whole servers, in processes of their own.
 add_library(host_check STATIC
-  check.cpp file_cases.cpp heap_gauge.cpp life_cases.cpp peer.cpp process_state.cpp scratch.cpp
+  answers.cpp check.cpp file_cases.cpp heap_gauge.cpp life_cases.cpp peer.cpp process_state.cpp scratch.cpp
   served.cpp served_child.cpp sleep_watch.cpp swap_case.cpp traffic_cases.cpp verdicts.cpp)
 add_library(switchyard::host_check ALIAS host_check)
 target_include_directories(host_check PUBLIC ${PROJECT_SOURCE_DIR})

@@ -1,3 +1,4 @@
+#include <host/check/answers.hpp>
 #include <host/check/cases.hpp>
 #include <host/check/peer.hpp>
 #include <host/check/served.hpp>
@@ -22,7 +23,7 @@ constexpr std::uint32_t kGrowthFrom = 20;       ///< swaps below which pages say
 constexpr std::size_t kRetainedTold = 3;        ///< generations; then there is no need for more
 constexpr std::size_t kRetainedInRust = 15;     ///< which is no finding: as many as a server takes
 constexpr auto kLeaveLimit = 40s;
-constexpr auto kAnswerLimit = 10s;
+constexpr auto kAcceptLimit = 10s;
 constexpr auto kGoodbyeLimit = 2s;
 constexpr int kAfterProvidersMs = 300; ///< for its threads and timers to call them
 
@@ -109,29 +110,6 @@ void judge_swaps(
   }
 }
 
-/// How many of its protocols give the answer that the manifest promises.
-std::size_t answering(const Served& served, const Examined& plugin) {
-  std::size_t count = 0;
-  for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
-    const auto& promised = plugin.manifest.protocols[protocol].trial;
-    const auto peer = promised ? Peer::connect(served.ports()[protocol]) : std::nullopt;
-    if (!peer) continue;
-    peer->say(promised->send);
-    if (peer->hears(promised->answer)) ++count;
-  }
-  return count;
-}
-
-/// Whether `count` of them do so soon: a new provider may have to win an election first.
-bool answers_again(const Served& served, const Examined& plugin, std::size_t count) {
-  const auto deadline = Clock::now() + kAnswerLimit;
-  while (answering(served, plugin) < count) {
-    if (Clock::now() > deadline) return false;
-    static_cast<void>(::poll(nullptr, 0, 50));
-  }
-  return true;
-}
-
 /// A plugin that has kept what a lease has led to calls code that has gone.
 void swap_providers(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
   const auto wanted = served_plugin(trial, plugin);
@@ -174,7 +152,7 @@ void hand_back(const PluginCheck& trial, const Examined& plugin, CaseResult& res
   auto served = Served::start(wanted);
   if (!served) return result.find(said_by_host(served.error()));
   auto across = one_of_each(*served, plugin, true);
-  served->wait_for_accepted(across.size(), kAnswerLimit);
+  served->wait_for_accepted(across.size(), kAcceptLimit);
   const auto before = answering(*served, plugin);
   static_cast<void>(served->swap());
   const std::string when = "after a swap that had failed";

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <host/check/cases.hpp>
+#include <host/check/served.hpp>
+
+#include <cstddef>
+
+namespace switchyard::host {
+
+/// How many of its protocols give the answer that the manifest promises. Connects once to each that
+/// promises one.
+[[nodiscard]] std::size_t answering(const Served& served, const Examined& plugin);
+
+/// Whether `count` of them do so within 10 s: a new provider may have to win an election first.
+[[nodiscard]] bool answers_again(const Served& served, const Examined& plugin, std::size_t count);
+
+} // namespace switchyard::host
