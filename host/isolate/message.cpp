@@ -198,7 +198,13 @@ read(std::size_t kind, std::string_view bytes, std::index_sequence<Index...>) {
 
 std::string_view to_string(Function function) noexcept {
   constexpr std::array<std::string_view, static_cast<std::size_t>(Function::Count)> kNames{
-      "init()", "start()", "activate()", "health()", "drain()", "abort_all()", "stop()"};
+      "init()",
+      "start()",
+      "activate()",
+      "health()",
+      "drain()",
+      "abort_all()",
+      "stop() or destroy()"};
   return kNames[static_cast<std::size_t>(function)];
 }
 

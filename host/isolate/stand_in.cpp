@@ -508,7 +508,8 @@ void StandIn::stop(Clock::time_point until) {
   over_ = true;
   if (process_.running()) {
     const auto stopped = exchange({Function::Stop}, until);
-    if (stopped.status != SY_OK) log(SY_LOG_ERROR, "stop() has said no: " + stopped.text);
+    if (stopped.status != SY_OK && process_.running()) // else its end has been told of
+      log(SY_LOG_ERROR, "stop() has said no: " + stopped.text);
     // Its limit is ours: whichever of the two has found it stuck, a rehearsal is to know.
     if (plugin_.trial && stopped.status == SY_TIMED_OUT && process_.running()) bury(stopped.text);
   }
