@@ -7,14 +7,18 @@
 
 namespace switchyard::host {
 
+bool answers(const Served& served, const Examined& plugin, std::size_t protocol) {
+  const auto& promised = plugin.manifest.protocols[protocol].trial;
+  const auto peer = promised ? Peer::connect(served.ports()[protocol]) : std::nullopt;
+  if (!peer) return false;
+  peer->say(promised->send);
+  return peer->hears(promised->answer);
+}
+
 std::size_t answering(const Served& served, const Examined& plugin) {
   std::size_t count = 0;
   for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
-    const auto& promised = plugin.manifest.protocols[protocol].trial;
-    const auto peer = promised ? Peer::connect(served.ports()[protocol]) : std::nullopt;
-    if (!peer) continue;
-    peer->say(promised->send);
-    if (peer->hears(promised->answer)) ++count;
+    if (answers(served, plugin, protocol)) ++count;
   }
   return count;
 }

@@ -7,8 +7,11 @@
 
 namespace switchyard::host {
 
-/// How many of its protocols give the answer that the manifest promises. Connects once to each that
-/// promises one.
+/// Whether a new connection of its protocol number `protocol` gets the answer that the manifest
+/// promises. False, without one, when that promises none.
+[[nodiscard]] bool answers(const Served& served, const Examined& plugin, std::size_t protocol);
+
+/// How many of its protocols do so.
 [[nodiscard]] std::size_t answering(const Served& served, const Examined& plugin);
 
 /// Whether `count` of them do so within 10 s: a new provider may have to win an election first.

@@ -3,6 +3,7 @@
 #include <host/check/finding.hpp>
 #include <host/plugin/manifest.hpp>
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,6 +23,10 @@ struct Examined {
   [[nodiscard]] std::string_view request(std::size_t protocol) const {
     const auto& trial = manifest.protocols[protocol].trial;
     return trial ? trial->send : std::string_view{};
+  }
+
+  [[nodiscard]] bool takes_descriptors() const {
+    return std::ranges::count(manifest.protocols, ServeMode::Descriptor, &Protocol::mode) != 0;
   }
 };
 

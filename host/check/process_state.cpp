@@ -58,6 +58,13 @@ ProcessState observe(pid_t process) {
   return state;
 }
 
+std::size_t held_beyond(const ProcessState& before, const ProcessState& after) {
+  const auto more = [](const auto& then, const auto& now) {
+    return now.size() - std::min(now.size(), then.size());
+  };
+  return more(before.descriptors, after.descriptors) + more(before.threads, after.threads);
+}
+
 std::vector<std::string>
 added(const std::vector<std::string>& before, const std::vector<std::string>& after) {
   std::vector<std::string> more;

@@ -31,6 +31,10 @@ struct ProcessThread {
 /// Nothing in it when the process has gone.
 [[nodiscard]] ProcessState observe(pid_t process);
 
+/// By how many descriptors and threads `after` has grown; that it has fewer of one kind does not
+/// count.
+[[nodiscard]] std::size_t held_beyond(const ProcessState& before, const ProcessState& after);
+
 /// The members of `after` that are not in `before`, as often as they are more; both sorted.
 [[nodiscard]] std::vector<std::string>
 added(const std::vector<std::string>& before, const std::vector<std::string>& after);

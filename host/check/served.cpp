@@ -96,6 +96,14 @@ std::string last_printed(std::string_view log) {
   return std::regex_search(line, kLogged) ? "" : clean(line);
 }
 
+std::uint64_t accepted_by(const json::object& status) {
+  std::uint64_t accepted = 0;
+  if (status.empty()) return accepted;
+  for (const auto& listener : status.at("listeners").as_array())
+    accepted += listener.at("accepted").to_number<std::uint64_t>();
+  return accepted;
+}
+
 void pause() {
   static_cast<void>(::poll(nullptr, 0, static_cast<int>(kLook / 1ms)));
 }
@@ -208,9 +216,7 @@ ProcessState Served::settled(const ProcessState& before) const {
   const auto deadline = Clock::now() + kSettleLimit;
   for (;;) {
     auto now = state();
-    const auto more = now.descriptors.size() > before.descriptors.size() ||
-                      now.threads.size() > before.threads.size();
-    if (!more || Clock::now() > deadline) return now;
+    if (held_beyond(before, now) == 0 || Clock::now() > deadline) return now;
     pause();
   }
 }
@@ -232,15 +238,19 @@ boost::system::result<void, std::string> Served::swap(std::string_view name) con
   return {};
 }
 
+json::object Served::status() const {
+  auto answer = ask(directory_ + "/data/control.sock", {{"command", "status"}}, kReadyLimit);
+  return answer && answer->contains("listeners") ? *std::move(answer) : json::object{};
+}
+
+std::uint64_t Served::accepted() const {
+  return accepted_by(status());
+}
+
 void Served::wait_for_accepted(std::uint64_t count, std::chrono::milliseconds limit) const {
   for (const auto deadline = Clock::now() + limit; Clock::now() < deadline; pause()) {
-    const auto status =
-        ask(directory_ + "/data/control.sock", {{"command", "status"}}, kReadyLimit);
-    if (!status || !status->contains("listeners")) return; // it has gone, which is seen elsewhere
-    std::uint64_t accepted = 0;
-    for (const auto& listener : status->at("listeners").as_array())
-      accepted += listener.at("accepted").to_number<std::uint64_t>();
-    if (accepted >= count) return;
+    const auto now = status();
+    if (now.empty() || accepted_by(now) >= count) return;
   }
 }
 
@@ -269,14 +279,16 @@ std::uint64_t Served::connections_left(std::chrono::milliseconds limit) const {
   }
 }
 
+std::uint64_t Served::refused() const {
+  const auto now = status();
+  if (now.empty()) return 0;
+  return now.at("connections").at("closed").at("refused").to_number<std::uint64_t>();
+}
+
 std::uint64_t Served::closed_as_internal() const {
-  const auto status = ask(directory_ + "/data/control.sock", {{"command", "status"}}, kReadyLimit);
-  if (!status || !status->contains("connections")) return 0; // it has gone, which is seen elsewhere
-  const auto refused =
-      status->at("connections").at("closed").at("refused").to_number<std::uint64_t>();
   const auto asked = plugin();
   const auto errors = asked.contains("errors") ? asked.at("errors").to_number<std::uint64_t>() : 0;
-  return errors - std::min(errors, refused);
+  return errors - std::min(errors, refused());
 }
 
 void Served::signal(int number) const {

@@ -83,11 +83,17 @@ public:
   [[nodiscard]] boost::system::result<void, std::string>
   swap(std::string_view name = kUnderTrial) const;
 
-  /// Waits, at most `limit`, until so many connections have left the queues of its listeners.
+  /// How many connections have left the queues of its listeners.
+  [[nodiscard]] std::uint64_t accepted() const;
+
+  /// Waits, at most `limit`, until they are so many.
   void wait_for_accepted(std::uint64_t count, std::chrono::milliseconds limit) const;
 
   /// Waits, at most `limit`, until it has no connection open any more; how many are left.
   [[nodiscard]] std::uint64_t connections_left(std::chrono::milliseconds limit) const;
+
+  /// How many connections the plugin has not taken.
+  [[nodiscard]] std::uint64_t refused() const;
 
   /// How many connections of clients the generation that serves has closed with SY_CLOSE_INTERNAL.
   [[nodiscard]] std::uint64_t closed_as_internal() const;
@@ -137,6 +143,8 @@ public:
 private:
   Served() = default;
 
+  /// Empty when the server has gone, which is seen elsewhere.
+  [[nodiscard]] boost::json::object status() const;
   [[nodiscard]] std::string log() const;
   [[nodiscard]] std::string verdict(int wait_status) const;
   [[nodiscard]] std::string wait_until_ready();

@@ -9,6 +9,7 @@
 #include <initializer_list>
 #include <optional>
 #include <poll.h>
+#include <utility>
 
 namespace switchyard::host {
 
@@ -25,6 +26,7 @@ constexpr std::size_t kRetainedInRust = 15;     ///< which is no finding: as man
 constexpr auto kLeaveLimit = 40s;
 constexpr auto kAcceptLimit = 10s;
 constexpr auto kGoodbyeLimit = 2s;
+constexpr auto kCutLimit = 300ms;      ///< for a drain to begin and, if it is over at once, to cut
 constexpr int kAfterProvidersMs = 300; ///< for its threads and timers to call them
 
 /// How many of `plugin`, as Served::plugin() tells it, are in one of `states`. None when the server
@@ -110,6 +112,32 @@ void judge_swaps(
   }
 }
 
+/// The swap of a plugin that says at once that it has drained cuts what is under way. No finding:
+/// a protocol may have its client ask again.
+void ask_across(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
+  auto served = Served::start(served_plugin(trial, plugin));
+  if (!served) return result.find(said_by_host(served.error()));
+  std::vector<std::pair<const Protocol&, Peer>> begun;
+  for (std::size_t index = 0; index < served->ports().size(); ++index) {
+    if (plugin.request(index).size() < 2 || !answers(*served, plugin, index)) continue;
+    auto peer = Peer::connect(served->ports()[index]);
+    if (!peer) continue;
+    peer->say(plugin.request(index).substr(0, 1));
+    begun.emplace_back(plugin.manifest.protocols[index], *std::move(peer));
+  }
+  if (begun.empty() || !served->swap()) return;
+  static_cast<void>(served->connections_left(kCutLimit));
+  for (const auto& [protocol, peer] : begun) {
+    peer.say(std::string_view{protocol.trial->send}.substr(1));
+    if (peer.hears(protocol.trial->answer)) continue;
+    result.notes.push_back(
+        "a request of protocol " + protocol.name +
+        " that had begun to come before a swap got no answer: unless a goodbye has told its "
+        "client to ask again, let it end in drain(), and call done() only when none is left");
+  }
+  static_cast<void>(judge_alive(*served, "when a request came across a swap", result));
+}
+
 /// A plugin that has kept what a lease has led to calls code that has gone.
 void swap_providers(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
   const auto wanted = served_plugin(trial, plugin);
@@ -131,12 +159,12 @@ void swap_providers(const PluginCheck& trial, const Examined& plugin, CaseResult
     static_cast<void>(left(*served, name));
     static_cast<void>(left(*served)); // it may want a restart
   }
-  const auto answers = answers_again(*served, plugin, before);
+  const auto answered = answers_again(*served, plugin, before);
   static_cast<void>(::poll(nullptr, 0, kAfterProvidersMs));
   const std::string when =
       "after a swap of its providers (use what a lease gives only until release())";
   if (judge_alive(*served, when, result)) return;
-  if (!answers) {
+  if (!answered) {
     result.find(with_errors(
         *served,
         "after a swap of its providers, it gave the answer of its trial no more: "
@@ -206,7 +234,8 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
     result.did += ", and its providers";
     swap_providers(trial, plugin, result);
   }
-  if (!plugin.manifest.exclusive || result.verdict == Verdict::Found) return;
+  if (result.verdict == Verdict::Found) return;
+  if (!plugin.manifest.exclusive) return ask_across(trial, plugin, result);
   result.did += ", and one that fails";
   hand_back(trial, plugin, result);
 }

@@ -1,3 +1,4 @@
+#include <host/check/answers.hpp>
 #include <host/check/cases.hpp>
 #include <host/check/peer.hpp>
 #include <host/check/served.hpp>
@@ -15,11 +16,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::size_t kTogether = 50;  ///< connections open at once
-constexpr std::size_t kWarmRounds = 8; ///< rounds until pools and buffers have grown
-constexpr auto kSettle = 10s;
+constexpr std::size_t kTogether = 50;          ///< connections open at once
+constexpr std::size_t kWarmRounds = 8;         ///< rounds until pools and buffers have grown
+constexpr auto kSettle = 12s;                  ///< by then the log has a loop that is stuck
 constexpr std::uint64_t kLeftMax = 128U << 10; ///< bytes that a series of connections may leave
-constexpr int kLeakSeries = 8;                 ///< a pool grows in some series, a leak in every one
+constexpr std::size_t kLeakSeries = 8;         ///< a pool grows in some series, a leak in every one
+constexpr std::size_t kPoolMax = 256; ///< descriptors and threads that no pool is taken to add
 constexpr std::size_t kNonsenseMax = 4096;
 
 /// What one connection does, the `at`-th of all; it may still be open when that returns.
@@ -38,7 +40,118 @@ bool behave(const Served& served, std::size_t count, const Behave& how) {
   return true;
 }
 
-/// A server under this behaviour: what it has left open and running afterwards is found.
+/// Series of connections to one server. A function that returns false has found what ends the case.
+class Traffic {
+public:
+  Traffic(Served& served, const Examined& plugin, Behave how, std::string when, CaseResult& result)
+      : served_{served},
+        plugin_{plugin},
+        how_{std::move(how)},
+        when_{std::move(when)},
+        result_{result} {}
+
+  /// Finds what is left open and running after series of `count`, and what works no more.
+  void judge(std::size_t count) {
+    const auto answered = answering(served_, plugin_);
+    if (!come_and_leave(kWarmRounds * kTogether)) return;
+    const auto allocated = served_.allocated();
+    if (!judge_held(count) || !judge_memory(allocated, count)) return;
+    judge_errors(served_, when_, result_);
+    const auto goes_on = answers_again(served_, plugin_, answered);
+    if (!alive()) return;
+    if (!goes_on) {
+      result_.find(with_errors(
+          served_,
+          when_ + ", it ceased to give the answer of its trial: however a connection ends, give "
+                  "back what it has had (a place under a bound, a thread to be joined), and let "
+                  "nothing of it stand in the way of the next"));
+    }
+    end_and_judge(served_, plugin_, when_, result_);
+  }
+
+private:
+  bool alive() { return !judge_alive(served_, when_, result_); }
+
+  bool come_and_leave(std::size_t count) {
+    SleepWatch watch{served_.processes()};
+    const auto accepted = served_.accepted();
+    // On a busy machine all may have come and gone before the server has seen one.
+    if (behave(served_, count, how_)) served_.wait_for_accepted(accepted + count, kSettle);
+    if (!alive()) return false;
+    const auto left = served_.connections_left(kSettle);
+    if (const auto what = watch.end()) {
+      result_.find(with_errors(
+          served_,
+          when_ + ", a loop waited most of the time for " + std::string{*what} +
+              ", and all its connections with it: never block in a function that a loop calls; use "
+              "a timer, a dial, or a thread of switchyard.host.threads/1"));
+      return false;
+    }
+    if (left == 0) return true;
+    result_.find(with_errors(
+        served_,
+        std::to_string(left) + " of " + std::to_string(count) + " connections stayed open " +
+            std::to_string(kSettle.count()) +
+            " s after their peers had gone: close one whose peer has closed or reset it, " +
+            (plugin_.takes_descriptors() ? "a descriptor after shutdown(SHUT_RDWR), " : "") +
+            "and never wait in a function that a loop calls"));
+    return false;
+  }
+
+  /// Descriptors and threads.
+  bool judge_held(std::size_t count) {
+    const auto first = served_.state();
+    auto earlier = first;
+    for (std::size_t series = 1;; ++series) {
+      if (!come_and_leave(count)) return false;
+      const auto later = served_.settled(earlier);
+      if (!alive()) return false;
+      const auto grown = held_beyond(first, later);
+      if (held_beyond(earlier, later) == 0) {
+        if (grown == 0) return true;
+        result_.notes.push_back(
+            when_ + ", its descriptors and threads grew by " + std::to_string(grown) +
+            " and then no more: that is taken for a pool");
+        return true;
+      }
+      if (series == kLeakSeries || grown > kPoolMax) {
+        judge_growth(first, later, series * count, "connection", result_);
+        return true;
+      }
+      earlier = later;
+    }
+  }
+
+  /// `earlier` was allocated before the series so far.
+  bool judge_memory(std::uint64_t earlier, std::size_t count) {
+    auto later = served_.allocated();
+    for (std::size_t series = 1; earlier != 0 && later > earlier + kLeftMax; ++series) {
+      if (series == kLeakSeries) {
+        result_.find(
+            "about " + std::to_string((later - earlier) / count) +
+            " bytes of memory stay behind with each connection: free what belongs to one "
+            "however it ends");
+        break;
+      }
+      if (!come_and_leave(count)) return false;
+      earlier = std::exchange(later, served_.allocated());
+    }
+    if (earlier == 0 || later == 0) {
+      result_.notes.emplace_back(
+          "memory that stays with connections was not looked for: the server does not tell what it "
+          "has allocated; is another malloc() preloaded?");
+    }
+    return true;
+  }
+
+  Served& served_;
+  const Examined& plugin_;
+  const Behave how_;
+  const std::string when_;
+  CaseResult& result_;
+};
+
+/// A server under this behaviour.
 void under(
     const PluginCheck& trial,
     const Examined& plugin,
@@ -47,55 +160,7 @@ void under(
     CaseResult& result) {
   auto served = Served::start(served_plugin(trial, plugin));
   if (!served) return result.find(said_by_host(served.error()));
-  const auto alive = [&] { return !judge_alive(*served, when, result); };
-  std::uint64_t made = 0;
-  const auto come_and_leave = [&](std::size_t count) {
-    SleepWatch watch{served->processes()};
-    // On a busy machine all may have come and gone before the server has seen one.
-    if (behave(*served, count, how)) served->wait_for_accepted(made += count, kSettle);
-    if (!alive()) return false;
-    const auto left = served->connections_left(kSettle);
-    if (const auto what = watch.end()) {
-      result.find(
-          when + ", a loop waited most of the time for " + std::string{*what} +
-          ", and all its connections with it: never block in a function that a loop calls; use a "
-          "timer, a dial, or a thread of switchyard.host.threads/1");
-      return false;
-    }
-    if (left == 0) return true;
-    result.find(
-        std::to_string(left) + " of " + std::to_string(count) +
-        " connections stayed open 10 s after their peers had gone: close one whose peer has "
-        "closed or reset it, and never wait in a function that a loop calls");
-    return false;
-  };
-
-  if (!come_and_leave(kWarmRounds * kTogether)) return;
-  const auto before = served->state();
-  auto earlier = served->allocated();
-  if (!come_and_leave(trial.connections)) return;
-  const auto after = served->settled(before);
-  if (!alive()) return;
-  judge_errors(*served, when, result);
-  judge_growth(before, after, trial.connections, "connection", result);
-  auto later = served->allocated();
-  for (int series = 1; earlier != 0 && later > earlier + kLeftMax; ++series) {
-    if (series == kLeakSeries) {
-      result.find(
-          "about " + std::to_string((later - earlier) / trial.connections) +
-          " bytes of memory stay behind with each connection: free what belongs to one "
-          "however it ends");
-      break;
-    }
-    if (!come_and_leave(trial.connections)) return;
-    earlier = std::exchange(later, served->allocated());
-  }
-  if (earlier == 0 || later == 0) {
-    result.notes.emplace_back(
-        "memory that stays with connections was not looked for: the server does not tell what it "
-        "has allocated; is another malloc() preloaded?");
-  }
-  end_and_judge(*served, plugin, when, result);
+  Traffic{*served, plugin, how, when, result}.judge(trial.connections);
 }
 
 std::string nonsense(std::mt19937_64& random) {

@@ -31,6 +31,10 @@ std::string counted(const std::vector<std::string>& names) {
   return text;
 }
 
+std::string connections(std::uint64_t count) {
+  return count == 1 ? "a connection" : std::to_string(count) + " connections";
+}
+
 /// What to do about a thing that the host has found left behind.
 std::string remedy(const std::string& reason) {
   const auto about = [&](const char* word) { return reason.find(word) != reason.npos; };
@@ -186,12 +190,18 @@ bool judge_alive(Served& served, const std::string& when, CaseResult& result) {
 }
 
 void judge_errors(const Served& served, const std::string& when, CaseResult& result) {
+  if (const auto refused = served.refused(); refused != 0) {
+    result.notes.push_back(with_errors(
+        served,
+        when + ", it refused " + connections(refused) +
+            ", or let an exception do so, for which a server takes a new version back: at a bound, "
+            "take the connection and close it with SY_CLOSE_LIMIT"));
+  }
   const auto count = served.closed_as_internal();
   if (count == 0) return;
   result.find(with_errors(
       served,
-      when + ", it closed " +
-          (count == 1 ? "a connection" : std::to_string(count) + " connections") +
+      when + ", it closed " + connections(count) +
           " as internal, or let an exception or a panic do so, for which a server takes a new "
           "version back: close with SY_CLOSE_PROTOCOL_ERROR what a peer gets wrong, and have what "
           "the plugin depends on running during the check"));

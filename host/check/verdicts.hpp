@@ -32,7 +32,7 @@ bool judge_drained(const Served& served, const std::string& when, CaseResult& re
 bool judge_alive(Served& served, const std::string& when, CaseResult& result);
 
 /// Finds that it has closed connections for a fault of its own; to refuse one, as at a bound, is
-/// none here.
+/// a note.
 void judge_errors(const Served& served, const std::string& when, CaseResult& result);
 
 /// Finds descriptors and threads that `after` has more than `before`. `of` says what `times`

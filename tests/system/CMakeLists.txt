@@ -128,7 +128,7 @@ endfunction()
 switchyard_faulty(faulty/manifest.json good reuses_memory keeps_a_line logs_its_stop leaves_a_descriptor leaves_a_descriptor_each leaves_memory leaves_memory_each
   leaves_a_thread leaves_a_timer keeps_ticking never_drains fails_to_drain keeps_connections blocks_in_serve crashes_on_a_byte hangs_in_stop nodelete
   adopts_and_fails misses_its_backend miscounts_on_a_byte traps_in_activate
-  exits_in_stop fails_to_stop blocks_in_send imports_alarm fails_on_a_byte is_full drops_its_own drops_what_it_inherits)
+  exits_in_stop fails_to_stop blocks_in_send imports_alarm fails_on_a_byte is_full drops_its_own drops_what_it_inherits fills_a_pool traps_in_destroy)
 file(READ faulty/manifest.json manifest)
 string(JSON user SET "${manifest}" requires "[{\"interface\": \"switchyard.netrpc.client/1\"}]")
 file(CONFIGURE OUTPUT ${faulty}/user.json CONTENT "${user}" @ONLY)
@@ -138,7 +138,7 @@ file(CONFIGURE OUTPUT ${faulty}/promising_user.json CONTENT "${user}" @ONLY)
 switchyard_faulty(${faulty}/promising_user.json knows_one_provider)
 string(JSON manifest SET "${manifest}" protocols 0 trial "{\"send\": \"61736b0a\", \"answer\": \"6f6b0a\"}") # "ask\n", "ok\n"
 file(CONFIGURE OUTPUT ${faulty}/promised.json CONTENT "${manifest}" @ONLY)
-switchyard_faulty(${faulty}/promised.json asserts_when_asked logs_why_it_closes)
+switchyard_faulty(${faulty}/promised.json asserts_when_asked logs_why_it_closes loses_places drains_at_once)
 string(JSON manifest REMOVE "${manifest}" protocols 0 trial send)
 string(JSON manifest SET "${manifest}" exclusive true)
 string(JSON manifest SET "${manifest}" state "{\"version\": 1}")

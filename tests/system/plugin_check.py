@@ -24,7 +24,7 @@ FAULTS = {
     "adopts_and_fails": ("life", r"^init\(\) failed: it does not say why$"),
     "misses_its_backend": ("life", r"^init\(\) failed"),
     "leaves_a_descriptor": ("swaps", r"^\d+ descriptors more are open after 10 swaps \(.*/dev/null\): close what the plugin opens$"),
-    "leaves_a_descriptor_each": ("connections", r"descriptors more are open after 200 connections"),
+    "leaves_a_descriptor_each": ("connections", r"descriptors more are open after 400 connections"),
     "leaves_memory": ("swaps", r"^\d+ KiB of memory stay behind with each swap: free in destroy\(\)"),
     "leaves_memory_each": ("connections", r"^about [12]\d\d\d bytes of memory stay behind with each connection: free what"),
     "leaves_a_thread": ("swaps", r"crashed|threads more run after 10 swaps"),
@@ -32,7 +32,8 @@ FAULTS = {
     "keeps_ticking": ("life", r"^it left 1 timer running after stop\(\): stop every timer before stop\(\) returns$"),
     "never_drains": ("life", r"it did not drain within 10 s and was cut although no peer was left: .* call done\(\) of drain\(\)"),
     "miscounts_on_a_byte": ("nonsense", r"^while malformed connections came .*, it did not drain within 10 s and was cut although no peer"),
-    "keeps_connections": ("connections", r"^\d+ of 400 connections stayed open 10 s after their peers had gone: close one whose peer"),
+    "keeps_connections": ("connections", r"^\d+ of 400 connections stayed open 12 s after their peers had gone: close one whose peer"),
+    "loses_places": ("connections", r"^while connections came and went, it ceased to give the answer of its trial: .* give back"),
     "crashes_on_a_byte": ("nonsense", r"^while malformed connections came \(--seed 1\), the process ended: it was ended by SIGSEGV" + SITE),
     "fails_on_a_byte": ("nonsense", r", it closed \d+ connections as internal, .* a server takes a new version back"),
     "drops_what_it_inherits": ("swaps", r"^after 20 swaps, it closed .* as internal"),
@@ -65,9 +66,10 @@ class GoodPlugins(unittest.TestCase):
         code, report = check(file, *(["--quick"] if quick else []), *options)
         self.assertEqual((code, findings(report)), (0, {}))
         self.assertEqual([case["verdict"] for case in report["cases"]], ["passed"] * len(report["cases"]))
+        return "\n".join(note for case in report["cases"] for note in case["notes"])
 
     def test_echo(self):
-        self.passes(server.PLUGINS / "echo.so", quick=not server.SOAK)
+        self.assertRegex(self.passes(server.PLUGINS / "echo.so", quick=not server.SOAK), r"^no case speaks TLS[^\n]*$")
 
     def test_echo_with_a_configuration(self):
         self.passes(server.PLUGINS / "echo.so", "--config", '{"greeting":"hello"}')
@@ -83,7 +85,7 @@ class GoodPlugins(unittest.TestCase):
         self.passes(file, "--isolated")
 
     def test_netrpc(self):
-        self.passes(server.PLUGINS / "netrpc.so")
+        self.assertEqual(self.passes(server.PLUGINS / "netrpc.so"), "")
 
     def test_one_that_needs_another(self):
         with tempfile.TemporaryDirectory() as directory:
@@ -114,8 +116,11 @@ class GoodPlugins(unittest.TestCase):
         self.passes(FAULTY / "faulty_good.so")
 
     def test_one_that_refuses_connections_beyond_its_bound(self):
-        self.passes(FAULTY / "faulty_is_full.so")
-        self.passes(FAULTY / "faulty_is_full.so", "--isolated")
+        for options in [], ["--isolated"]:
+            self.assertIn("it refused 600 connections", self.passes(FAULTY / "faulty_is_full.so", *options))
+
+    def test_one_whose_pool_fills_late(self):
+        self.assertIn("grew by 8 and then no more", self.passes(FAULTY / "faulty_fills_a_pool.so"))
 
     def test_one_that_drops_connections_of_its_own(self):
         self.passes(FAULTY / "faulty_drops_its_own.so")
@@ -189,6 +194,10 @@ class BadPlugins(unittest.TestCase):
         _, report = check(FAULTY / "faulty_fails_to_stop.so", "--quick", "--isolated")
         self.assertRegex(findings(report)["life"][0], r"stop\(\) failed, .*the table is busy")
 
+    def test_stop_is_not_blamed_for_destroy_there(self):
+        (finding,) = findings(check(FAULTY / "faulty_traps_in_destroy.so", "--quick", "--isolated")[1])["life"]
+        self.assertRegex(finding, r"the plugin's process ended: signal 4 .* during destroy\(\)")
+
     def test_memory_is_found_in_a_process_of_its_own_too(self):
         _, report = check(FAULTY / "faulty_leaves_memory_each.so", "--quick", "--isolated")
         self.assertRegex(findings(report)["connections"][0], FAULTS["leaves_memory_each"][1])
@@ -213,6 +222,10 @@ class BadPlugins(unittest.TestCase):
         for version, notes in ("serves_on", 1), ("goes_on", 0):
             _, report = check(FAULTY / f"faulty_{version}.so", "--quick", "--swaps", "1")
             self.assertEqual(str(report["cases"][-1]["notes"]).count("from before quiesce() was still open"), notes)
+
+    def test_a_request_that_a_swap_cuts_is_noted(self):
+        _, report = check(FAULTY / "faulty_drains_at_once.so", "--quick", "--swaps", "1")
+        self.assertIn("had begun to come before a swap got no answer", str(report["cases"][-1]["notes"]))
 
     def test_a_misspelled_key_of_the_manifest(self):
         with tempfile.TemporaryDirectory() as directory:

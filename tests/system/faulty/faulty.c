@@ -23,7 +23,10 @@
 #if defined(GOES_ON) || defined(STAYS_CLOSED) || defined(SERVES_ON)
 #define EXCLUSIVE
 #endif
-#if defined(SERVES_ON) || defined(DROPS_WHAT_IT_INHERITS)
+#if defined(LOSES_PLACES) || defined(DRAINS_AT_ONCE)
+#define ANSWERS
+#endif
+#if defined(SERVES_ON) || defined(DROPS_WHAT_IT_INHERITS) || defined(DRAINS_AT_ONCE)
 #define KNOWS_THE_LAST /* guest of each loop, and so leaves none in a swap */
 #endif
 
@@ -33,6 +36,7 @@ struct sy_instance {
   volatile int ticks; /* that are wanted, which is none once it is destroyed */
   volatile int closed;
   volatile int miscounted; /* it waits for a connection that has gone */
+  int places;              /* that are taken, of a bound or in a pool */
   const sy_interfaces* interfaces;
   sy_interface* handle;
   const volatile char* table; /* of a provider */
@@ -43,6 +47,12 @@ struct guest {
   sy_connection* connection;
   char said[256];
 };
+
+#if defined(FILLS_A_POOL)
+enum { kPool = 8 };
+
+static int pool[kPool];
+#endif
 
 static void* run_on(void* context) {
   for (;;)
@@ -253,6 +263,15 @@ static void heard(void* context, sy_status status, size_t size) {
   assert(size != 4 || memcmp(guest->said, "ask\n", 4) != 0);
 #elif defined(KEEPS_CONNECTIONS)
   if (size == 0) return;
+#elif defined(ANSWERS)
+  const sy_bytes answer = {"ok\n", 3};
+  size_t written = 0;
+  if (size > 0 && guest->said[size - 1] == '\n')
+    (void)guest->connection->api->try_write(guest->connection, &answer, 1, &written);
+#if defined(LOSES_PLACES) /* of those who reset */
+  if (status == SY_OK && size == 0)
+    __atomic_fetch_sub(&guest->instance->places, 1, __ATOMIC_RELAXED);
+#endif
 #endif
   if (status == SY_OK && size > 0) {
     listen_to(guest);
@@ -307,6 +326,17 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #elif defined(IS_FULL)                /* no fault */
   free(guest);
   return SY_LIMIT;
+#elif defined(LOSES_PLACES)
+  if (__atomic_fetch_add(&instance->places, 1, __ATOMIC_RELAXED) >= 100) {
+    see_off(guest, SY_CLOSE_LIMIT);
+    return SY_OK;
+  }
+#elif defined(DRAINS_AT_ONCE)
+  last[instance->loops->current(instance->host)] = guest;
+#elif defined(FILLS_A_POOL)  /* no fault: after the connections that warm it up, and up to a bound \
+                              */
+  const int place = __atomic_fetch_add(&instance->places, 1, __ATOMIC_RELAXED) - 500;
+  if (place >= 0 && place < kPool) pool[place] = dup(0);
 #elif defined(DROPS_ITS_OWN) /* no fault: as the destructor in C++ does with one to a backend */
   sy_connection* own = NULL;
   int ends[2];
@@ -319,7 +349,7 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #endif
 #if defined(KEEPS_CONNECTIONS) || defined(CRASHES_ON_A_BYTE) || defined(ASSERTS_WHEN_ASKED) ||     \
     defined(MISCOUNTS_ON_A_BYTE) || defined(FAILS_ON_A_BYTE) || defined(OVERFLOWS_A_NUMBER) ||     \
-    defined(OVERFLOWS_A_BUFFER) || defined(SERVES_ON)
+    defined(OVERFLOWS_A_BUFFER) || defined(SERVES_ON) || defined(ANSWERS)
   listen_to(guest);
 #else
   (void)listen_to; /* it has nothing to say to anybody */
@@ -383,6 +413,12 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
 }
 
 static void destroy(sy_instance* instance) {
+#if defined(FILLS_A_POOL)
+  for (int place = 0; place < kPool && pool[place] != 0; ++place)
+    close(pool[place]);
+#elif defined(TRAPS_IN_DESTROY)
+  __builtin_trap();
+#endif
   instance->ticks = 0;
   free(instance);
 }
