@@ -9,6 +9,7 @@ import pathlib
 import random
 import shutil
 import signal
+import socket
 import ssl
 import subprocess
 import sys
@@ -657,22 +658,41 @@ class Catalog(Clustered):
             self.works(member.client("mix", "-c", "8", "-streams", "8"))
             self.works(member.client("KVS.Get", "-stale", "-no-check"))
 
-    def test_a_follower_asks_a_leader_that_gives_a_wrong_address(self):
-        wrong, follower, _ = members = self.cluster(3)
+    def lead_as(self, wrong, address, members):
+        """One of `members` leads, and says that it is at `address`."""
         until(wrong.serves, "a leader")
         wrong.kill()
-        wrong.plugins["raft"]["config"] |= {"bootstrap": False, "address": follower.at}  # as 127.0.0.1:8300 is on every machine
+        wrong.plugins["raft"]["config"] |= {"bootstrap": False, "address": address}
         wrong.start()
         until(wrong.serves, "it is back")
-        for member in members[1:]:
-            if member.server.metrics()["switchyard_raft_leader"]:
+        for member in members:
+            if member is not wrong and member.server.metrics()["switchyard_raft_leader"]:
                 command("cluster", "transfer", wrong.name, "--socket", member.server.socket)
         self.assertTrue(wrong.server.metrics()["switchyard_raft_leader"])
+
+    def test_a_follower_asks_a_leader_that_gives_a_wrong_address(self):
+        wrong, follower, _ = members = self.cluster(3)
+        self.lead_as(wrong, follower.at, members)  # as 127.0.0.1:8300 is on every machine
         until(follower.serves, "a write by the follower")
         servers = self.ask(follower, "Operator.RaftGetConfiguration", {})["Servers"]
         self.assertEqual([server["ID"].decode() for server in servers if server["Leader"]], [wrong.name])
         shown = json.loads(command("cluster", "peers", "--json", "--socket", follower.server.socket))
         self.assertEqual([server["id"] for server in shown["servers"] if server["leader"]], [wrong.name])
+
+    def test_a_call_is_not_held_anew_for_each_dial_without_an_answer(self):
+        """It would outlast the drain of a swap."""
+        deaf = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=0))
+        self.enterContext(socket.create_connection(deaf.getsockname()))  # the queue is full: no SYN is answered
+        leader, follower, _ = members = self.cluster(3)
+        at = "{}:{}".format(*deaf.getsockname())
+        self.lead_as(leader, at, members)
+        until(lambda: follower.server.ask("cluster.peers")["leader"]["address"] == at, "it is known")
+        attempts = lambda: follower.server.metrics()["switchyard_catalog_forwarded_total"]  # noqa: E731
+        before, speaker = attempts(), self.speaker(follower)
+        speaker.call("Status.Ping", pack({}))
+        speaker.connection.socket.settimeout(2 * LIMIT)
+        self.assertEqual(speaker.call("KVS.Get", pack({"Key": "any"}))[0], "No cluster leader")
+        self.assertEqual(attempts() - before, 2)
 
     def test_under_tls_only_a_server_is_asked(self):
         authority = Authority(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-"))) / "ca")

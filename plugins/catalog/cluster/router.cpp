@@ -189,7 +189,7 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
       return recalled ? call.fail(std::string{kHop}.append(kLeadershipLost)) : call.abandon();
     if (self.ended_ || (forward->hurried && !recalled) || !call.awaited()) return;
     if (!recalled) call.hurry();
-    call.hold_anew();
+    if (recalled || !not_sent) call.hold_anew();
     return self.again(forward->call, std::move(forward->terms), std::move(forward->here));
   }
   if (status == SY_INVALID) {
@@ -202,8 +202,10 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
   const bool no_leader = text.find(kNoLeader) != std::string_view::npos;
   if (status == SY_OK && text.empty()) return call.reply(view(reply));
   if (no_leader || not_sent || (status != SY_OK && forward->terms.read)) {
-    // A blocking query may have been held in another election, minutes ago.
-    if (now - forward->sent > self.hold_ && now - call.first_forwarded() < forward->terms.patience)
+    // A blocking query may have been held in another election, minutes ago. Not so what has waited
+    // for a dial: it would go on like that beyond the drain of a swap.
+    if (!not_sent && now - forward->sent > self.hold_ &&
+        now - call.first_forwarded() < forward->terms.patience)
       call.hold_anew();
     return self.again(forward->call, std::move(forward->terms), std::move(forward->here));
   }
