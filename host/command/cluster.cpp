@@ -123,6 +123,12 @@ json::object to_add(const ClusterOrder& order, bool voter) {
       {"command", "cluster.add"}, {"id", order.id}, {"address", order.address}, {"voter", voter}};
 }
 
+/// Empty when none is known.
+std::string leader_in(const json::object& peers) {
+  const auto* known = peers.if_contains("leader");
+  return known != nullptr && known->is_object() ? text(known->get_object(), "id") : "";
+}
+
 // Of a server that is to get a vote: how long it may take nothing, how long nothing may be known of
 // it (the leader is busy with a swap, say), and how long it may take for all of the log.
 constexpr std::chrono::seconds kOutOfStep{5};
@@ -158,7 +164,9 @@ catch_up(const Target& target, const std::string& id, std::uint64_t index, std::
     const auto asked = with_any_peers(target, [&](const json::object& peers) {
       member = member_in(peers, id);
       leads = text(peers, "role") == "leader";
-      return kDone;
+      const auto leader = leader_in(peers);
+      if (leader.empty() || leader == text(peers, "id")) return kDone;
+      return give_up(leader + " leads now: ask there again");
     });
     if (asked != kDone) return asked;
     if (leads && !member) return report(target.output, kFailed, id + " has been removed meanwhile");
@@ -229,8 +237,7 @@ std::string next_leader(const Target& target) {
   const auto deadline = std::chrono::steady_clock::now() + kElection;
   std::string leader;
   const auto look = [&leader](const json::object& peers) {
-    if (const auto* known = peers.if_contains("leader"); known != nullptr && known->is_object())
-      leader = text(known->get_object(), "id");
+    leader = leader_in(peers);
     return kDone;
   };
   while (with_any_peers(target, look) == kDone && leader.empty() &&

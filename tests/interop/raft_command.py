@@ -6,6 +6,7 @@ import contextlib
 import json
 import pathlib
 import re
+import signal
 import socket
 import tempfile
 import unittest
@@ -13,8 +14,8 @@ import unittest
 from raft_nodes import HEARTBEAT, Cluster, Ours, resume, until
 from road import Road
 
-from process import freeze  # the path is set by raft_nodes
-from server import Server, command
+from process import Process, freeze  # the path is set by raft_nodes
+from server import BINARY, Server, command
 
 
 class ClusterCommand(unittest.TestCase):
@@ -247,6 +248,19 @@ class ClusterCommand(unittest.TestCase):
                 command("plugin", "swap", "raft", "--socket", one.server.socket)
         self.assertIn("not known to follow", adding.result())
         self.assertEqual([server["id"] for server in self.peers(one)["servers"] if server["voter"]], ["s1"])
+
+    def test_who_adds_one_hears_that_another_leads_now(self):
+        with Cluster(self.directory, [Ours, Ours]) as cluster, socket.create_server(("127.0.0.1", 0)) as silent:
+            first = cluster.leader()
+            other = next(node for node in cluster.nodes if node is not first)
+            adding = Process([BINARY, "cluster", "add", "s3", "{}:{}".format(*silent.getsockname()), "--socket", first.server.socket])
+            self.addCleanup(adding.kill)
+            until(lambda: len((seen := self.peers(first))["servers"]) == 3 and seen["configuration"]["committed"], "it is tried")
+            adding.signal(signal.SIGSTOP)  # or its patience would have to outlast the election
+            self.on(first, "transfer", other.name)
+            resume(adding)
+            self.assertEqual(adding.wait(), 1)
+            self.assertIn(f"({other.name} leads now: ask there again)", adding.log)
 
     def test_a_data_directory_that_has_gone_is_told_and_not_let_go(self):
         node = Ours("s1", self.directory)
