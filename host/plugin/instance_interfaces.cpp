@@ -118,13 +118,19 @@ std::size_t InstanceInterfaces::calls() const {
 }
 
 void InstanceInterfaces::end_calls_soon(std::uint32_t which) {
+  // Each further one would cost a thread, and the time to give that up.
+  if (late_has_returned_ && !*late_has_returned_) return;
+  const auto returned = std::make_shared<std::atomic<bool>>(false);
   const auto told = call_(
-      "end_soon()",
-      [which, owner = &owner_, journal = &owner_.shared.journal](sy_error*) -> sy_status {
+      "its provider's end_soon()",
+      [which, returned, owner = &owner_, journal = &owner_.shared.journal](sy_error*) -> sy_status {
         journal->end_soon(owner, which);
+        *returned = true;
         return SY_OK;
       });
-  if (!told) owner_.shared.log.write(owner_.plugin, SY_LOG_ERROR, told.error().text);
+  if (told) return;
+  if (told.error().code == CallHung) late_has_returned_ = returned;
+  owner_.shared.log.write(owner_.plugin, SY_LOG_ERROR, told.error().text);
 }
 
 void InstanceInterfaces::unbind_lasting() {

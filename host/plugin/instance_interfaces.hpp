@@ -6,8 +6,10 @@
 #include <host/plugin/refusal.hpp>
 #include <host/services/instance_services.hpp>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -46,7 +48,8 @@ public:
   /// How many calls of others run through what it has registered with them. Any thread.
   [[nodiscard]] std::size_t calls() const;
 
-  /// Tells these calls that their end is wanted soon. `which` as sy_registrar.end_soon.
+  /// Tells these calls that their end is wanted soon. `which` as sy_registrar.end_soon. Nothing is
+  /// done while a provider hangs in an earlier one.
   void end_calls_soon(std::uint32_t which);
 
   /// As Journal::unbind_lasting.
@@ -76,6 +79,8 @@ private:
   const InstanceServices& owner_;
   std::vector<Given> given_;
   std::vector<std::string> unbound_;
+  std::shared_ptr<std::atomic<bool>>
+      late_has_returned_; ///< of the last end_soon() that was given up
 };
 
 } // namespace switchyard::host

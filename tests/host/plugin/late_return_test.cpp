@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <tests/host/broken_plugins/yard.hpp>
 
+#include <atomic>
 #include <future>
 #include <memory>
 #include <unistd.h>
@@ -114,6 +115,44 @@ TEST_F(LateReturn, OfQueryMakesNoRegistrar) {
       yard.services.journal.add(
           this, "user", "test.clock/1", "key", &entry, sizeof entry, &registration, nullptr),
       SY_OK);
+}
+
+TEST_F(LateReturn, OfEndSoonComesBeforeItIsSaidAgain) {
+  static std::atomic<int> told;
+  static constexpr sy_registrar kSlow{
+      .struct_size = sizeof(sy_registrar),
+      .reserved = 0,
+      .bind = [](auto...) -> sy_status { return SY_OK; },
+      .unbind = [](auto...) {},
+      .exchange = nullptr,
+      .end_soon =
+          [](void* socket, auto...) {
+            char byte = 0;
+            EXPECT_EQ(::read(*static_cast<int*>(socket), &byte, 1), 0);
+            ++told;
+          }};
+  auto& journal = yard.services.journal;
+  const InstanceServices services{yard.services, {}, "late", {}};
+  const std::uint32_t entry = sizeof entry;
+  sy_registration* registration = nullptr;
+  ASSERT_TRUE(journal.attach("test.clock/1", &kSlow, &gate[0]).empty());
+  ASSERT_EQ(
+      journal.add(
+          &services, "late", "test.clock/1", "key", &entry, sizeof entry, &registration, nullptr),
+      SY_OK);
+  ASSERT_EQ(Journal::enter(registration), SY_OK);
+
+  const sy_plugin api{};
+  const ControlApi plugin{hasty, api, nullptr};
+  InstanceInterfaces interfaces{hasty, plugin, services};
+  told = 0;
+  interfaces.end_calls_soon(SY_END_LASTING);
+  interfaces.end_calls_soon(SY_END_ALL);
+  EXPECT_EQ(control.given_up(), 1U);
+  let_it_return();
+  EXPECT_EQ(told, 1);
+  Journal::leave(registration);
+  EXPECT_TRUE(journal.remove_all(&services).empty());
 }
 
 } // namespace
