@@ -204,6 +204,14 @@ private:
     return body();
   }
 
+  /// A rehearsal forgives who lacks providers every failure of init(), but no end of its process.
+  sy_status not_loaded(const Refusal& why, sy_error& error) {
+    if (request_.plugin.verified.manifest.requires_.empty())
+      return fail(&error, SY_INVALID, why.text);
+    tell(LogLine{SY_LOG_ERROR, why.text, Author::Host});
+    leave(EXIT_FAILURE);
+  }
+
   sy_status init(sy_error& error) {
     const auto& [name, path, staged, sha256, generation, verified, trial, coming] = request_.plugin;
     // Only what the plugin dials needs them, and it dials nobody before activate(). The files may
@@ -224,9 +232,9 @@ private:
     }
     // The host puts the plugin's name in front.
     if (const auto ours = judge_place_of_copy(staged, path); !ours)
-      return fail(&error, SY_INVALID, ours.error().text);
+      return not_loaded(ours.error(), error);
     auto library = Library::open({}, path, staged, verified.platform);
-    if (!library) return fail(&error, SY_INVALID, library.error().text);
+    if (!library) return not_loaded(library.error(), error);
     library_ = *std::move(library);
     const auto [code, offset] = Library::code_of(staged);
     code_.emplace(code.data(), code.size(), offset, name, generation, sha256);
