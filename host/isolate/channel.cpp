@@ -44,7 +44,8 @@ Channel::Sent Channel::send(const Message& message, int descriptor) const {
   for (;;) {
     if (::sendmsg(socket_.get(), &header, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0) return Sent::Whole;
     if (errno == EINTR) continue;
-    return errno == EAGAIN || errno == EWOULDBLOCK || errno == ENOBUFS ? Sent::Later : Sent::Never;
+    const auto passes = errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM;
+    return passes ? Sent::Later : Sent::Never;
   }
 }
 
