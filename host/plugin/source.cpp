@@ -3,6 +3,7 @@
 #include <host/plugin/trust.hpp>
 #include <host/plugin/verify.hpp>
 
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <sys/stat.h>
 
@@ -12,6 +13,7 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <memory>
+#include <new>
 #include <span>
 #include <system_error>
 #include <unistd.h>
@@ -77,18 +79,24 @@ std::optional<Refusal> judge_file(const PluginSource& source, int file) {
   return std::nullopt;
 }
 
+boost::system::error_code failure(int error) {
+  return {error, boost::system::system_category()};
+}
+
 /// SHA-256 of what passes by.
 class Sha256 {
 public:
-  Sha256() { EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr); }
-
   void update(const void* bytes, std::size_t size) {
-    EVP_DigestUpdate(context_.get(), bytes, size);
+    sound_ = sound_ && EVP_DigestUpdate(context_.get(), bytes, size) == 1;
   }
 
-  [[nodiscard]] std::string hex() {
+  /// ENOMEM, whatever OpenSSL has lacked: a wrong digest would say that the file is another.
+  [[nodiscard]] boost::system::result<std::string> hex() {
     std::array<unsigned char, 32> digest{};
-    EVP_DigestFinal_ex(context_.get(), digest.data(), nullptr);
+    if (!sound_ || EVP_DigestFinal_ex(context_.get(), digest.data(), nullptr) != 1) {
+      ERR_clear_error();
+      return failure(ENOMEM);
+    }
     constexpr std::string_view kDigits = "0123456789abcdef";
     std::string text;
     for (const auto byte : digest) {
@@ -104,10 +112,22 @@ private:
   };
 
   std::unique_ptr<EVP_MD_CTX, Free> context_{EVP_MD_CTX_new()};
+  bool sound_ = context_ && EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr) == 1;
 };
 
 FileDescriptor open_to_read(const std::string& path) {
   return FileDescriptor{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
+}
+
+/// read_and_hash() into `bytes`, which may be too many for the process.
+boost::system::result<std::string> keep_and_hash(const FileDescriptor& file, std::string& bytes) {
+  try {
+    if (struct stat found{}; ::fstat(file.get(), &found) == 0)
+      bytes.reserve(std::min(static_cast<std::uint64_t>(found.st_size), kPluginSizeMax));
+    return read_and_hash(file, [&](std::string_view piece) { bytes += piece; });
+  } catch (const std::bad_alloc&) {
+    return failure(ENOMEM);
+  }
 }
 
 /// False, too, when one cannot be read.
@@ -142,9 +162,6 @@ OrRefusal<FileDescriptor> open_library(const PluginSource& source) {
 
 boost::system::result<std::string>
 read_and_hash(const FileDescriptor& file, const std::function<void(std::string_view)>& take) {
-  const auto failure = [](int error) {
-    return boost::system::error_code{error, boost::system::system_category()};
-  };
   Sha256 sha256;
   std::vector<char> buffer(std::size_t{256} * 1024);
   for (std::uint64_t size = 0; size <= kPluginSizeMax;) {
@@ -162,7 +179,7 @@ read_and_hash(const FileDescriptor& file, const std::function<void(std::string_v
 
 boost::system::result<std::string> hash_file(const std::string& path) {
   const auto file = open_to_read(path);
-  if (!file.open()) return boost::system::error_code{errno, boost::system::system_category()};
+  if (!file.open()) return failure(errno);
   return read_and_hash(file);
 }
 
@@ -187,7 +204,7 @@ OrRefusal<std::string> judge_library(
   const auto file = open_library(library);
   if (!file) return file.error();
   std::string text;
-  const auto sha256 = read_and_hash(*file, [&](std::string_view piece) { text += piece; });
+  const auto sha256 = keep_and_hash(*file, text);
   if (!sha256) return refuse(FileUnreadable, plugin.name, {library.path, sha256.error().message()});
   const auto signature = plugin.trusted_keys.empty() ? std::string{} : signature_of(library);
   if (!signature) return signature.error();

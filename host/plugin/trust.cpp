@@ -114,17 +114,26 @@ const unsigned char* bytes_of(const void* data) {
   return static_cast<const unsigned char*>(data);
 }
 
-bool verifies(EVP_PKEY* key, const TrustEvidence& evidence) {
+enum class Signed : std::uint8_t { Yes, No, Unknown };
+
+Signed verify_once(EVP_PKEY* key, const TrustEvidence& evidence) {
   const Context context{EVP_MD_CTX_new()};
-  const auto good = EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, key) == 1 &&
-                    EVP_DigestVerify(
-                        context.get(),
-                        bytes_of(evidence.signature.data()),
-                        evidence.signature.size(),
-                        bytes_of(evidence.bytes.data()),
-                        evidence.bytes.size()) == 1;
+  const auto begun =
+      context && EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, key) == 1;
+  const auto verdict = !begun ? -1
+                              : EVP_DigestVerify(
+                                    context.get(),
+                                    bytes_of(evidence.signature.data()),
+                                    evidence.signature.size(),
+                                    bytes_of(evidence.bytes.data()),
+                                    evidence.bytes.size());
   ERR_clear_error();
-  return good;
+  return verdict == 1 ? Signed::Yes : verdict == 0 ? Signed::No : Signed::Unknown;
+}
+
+/// OpenSSL 3.0 also says no when it has lacked memory, and for a no a kept version is given up.
+Signed verify(EVP_PKEY* key, const TrustEvidence& evidence) {
+  return verify_once(key, evidence) == Signed::Yes ? Signed::Yes : verify_once(key, evidence);
 }
 
 } // namespace
@@ -147,8 +156,13 @@ judge_trust(std::string_view plugin, const TrustEvidence& evidence, const TrustT
   for (const auto& file : terms.keys) {
     const auto keys = public_keys(file);
     if (!keys) return refuse(KeyUnusable, plugin, {file, keys.error()});
-    for (const auto& key : *keys)
-      good |= verifies(key.get(), evidence);
+    for (const auto& key : *keys) {
+      if (good) break;
+      const auto verdict = verify(key.get(), evidence);
+      if (verdict == Signed::Unknown)
+        return refuse(KeyUnusable, plugin, {file, "OpenSSL cannot verify with it"});
+      good = verdict == Signed::Yes;
+    }
   }
   if (!good) return refuse(SignatureWrong, plugin, {evidence.path});
   return {};

@@ -4,6 +4,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <openssl/evp.h>
 #include <sys/stat.h>
 #include <tests/host/broken_plugins/yard.hpp>
 
@@ -77,6 +78,15 @@ TEST_F(Trust, TakesAKnownHashOnlyForTheSameBytes) {
     const auto path = file("x.so", other);
     EXPECT_EQ(told(path), sha256_of(path));
   }
+}
+
+TEST_F(Trust, GivesNoHashThatOpenSslHasNotMade) {
+  const auto path = file("x.so", "bytes");
+  ASSERT_EQ(EVP_set_default_properties(nullptr, "provider=none"), 1);
+  const auto sha256 = sha256_if_trusted(path, {}, {});
+  ASSERT_EQ(EVP_set_default_properties(nullptr, ""), 1);
+  ASSERT_FALSE(sha256) << *sha256;
+  EXPECT_TRUE(says_nothing_of_the_file(sha256.error()));
 }
 
 TEST_F(Trust, Table) {
