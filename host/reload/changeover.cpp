@@ -81,16 +81,23 @@ void record(const ReloadDraft& draft) {
 }
 
 /// A rollback or a quarantine needs one that is trusted then, when the file may be another.
-void take_signatures(const ReloadDraft& draft) {
+void take_signatures(ReloadDraft& draft) {
   for (const auto& wanted : draft.next.plugins) {
     auto& serving = draft.plugins().find(wanted.name)->serving();
     if (wanted.trusted_keys.empty() || serving.state() != PluginState::Serving) continue;
     auto signature = signature_of({wanted.name, source_of(draft.next.host, wanted), {}});
-    if (!signature || *signature == serving.signature() ||
-        !judge_library({wanted.name, serving.staged(), {}, *signature}, wanted))
-      continue;
-    serving.take_signature(*std::move(signature));
-    draft.records().signed_anew(serving);
+    if (signature && *signature == serving.signature()) continue;
+    const auto judged = signature
+                            ? judge_library({wanted.name, serving.staged(), {}, *signature}, wanted)
+                            : signature;
+    if (judged) {
+      serving.take_signature(*std::move(signature));
+      draft.records().signed_anew(serving);
+    } else if (says_nothing_of_the_file(judged.error())) {
+      draft.warn(
+          judged.error().text + "; if it is signed anew, reload again before its next swap, or "
+                                "there is no way back to it");
+    }
   }
 }
 

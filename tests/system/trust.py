@@ -222,6 +222,15 @@ class Trust(VersionCase):
         self.ask("plugin", "rollback", "swapped")
         process.stop()
 
+    def test_a_reload_that_cannot_look_for_a_new_signature_says_so(self):
+        self.sign_all_with_a_new_key()
+        process = self.start()
+        signature = self.good.with_name(self.good.name + ".sig")
+        signature.unlink()
+        signature.symlink_to(signature)
+        self.assertRegex(self.ask("reload"), f"{signature} cannot be read: .*; if it is signed anew, reload again")
+        process.stop()
+
     def test_and_one_that_was_signed_anew_while_no_server_ran(self):
         self.sign_all_with_a_new_key()
         process = self.start()
