@@ -79,8 +79,8 @@ private:
   const InstanceServices& owner_;
   std::vector<Given> given_;
   std::vector<std::string> unbound_;
-  std::shared_ptr<std::atomic<bool>>
-      late_has_returned_; ///< of the last end_soon() that was given up
+  /// Of the last end_soon() that was given up; null when none was.
+  std::shared_ptr<std::atomic<bool>> late_has_returned_;
 };
 
 } // namespace switchyard::host
