@@ -333,8 +333,7 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   }
 #elif defined(DRAINS_AT_ONCE)
   last[instance->loops->current(instance->host)] = guest;
-#elif defined(FILLS_A_POOL)  /* no fault: after the connections that warm it up, and up to a bound \
-                              */
+#elif defined(FILLS_A_POOL)  /* no fault: once it has been warmed up, and up to a bound */
   const int place = __atomic_fetch_add(&instance->places, 1, __ATOMIC_RELAXED) - 500;
   if (place >= 0 && place < kPool) pool[place] = dup(0);
 #elif defined(DROPS_ITS_OWN) /* no fault: as the destructor in C++ does with one to a backend */
