@@ -50,7 +50,7 @@ public:
     return kind_ != SY_GRPC_UNARY && due_ == std::chrono::nanoseconds::max();
   }
 
-  /// True when its maker does not want it any more; meant for a call that waits.
+  /// True when its maker does not want it any more. Does not call the channel.
   [[nodiscard]] bool cancelled();
 
   /// Begins on a connection, with `left` until its deadline.

@@ -25,7 +25,7 @@ constexpr nanoseconds kLasted = std::chrono::seconds{10}; // then a connection w
 // A connection without a call is kept as long as netrpc's. Its channel may be one that nobody can
 // close any more: of a generation that was replaced, and taken back.
 constexpr nanoseconds kUnusedMax = std::chrono::seconds{120};
-// For a server whose socket takes nothing; once the channel is closed, one look.
+// For a server whose socket takes nothing, while anybody wants an answer of it.
 constexpr nanoseconds kWriteTimeout = std::chrono::seconds{30};
 constexpr nanoseconds kLookInterval = std::chrono::seconds{1}; // while there is a connection
 constexpr std::uint64_t kLinger = 2'000'000'000; // ns for the last bytes to the server
@@ -213,7 +213,7 @@ void ClientChannel::look() {
     closed_ = closed_ || (draining_ && quiet);
     closed = closed_;
   }
-  end_stuck(closed ? kLookInterval : kWriteTimeout);
+  end_stuck();
   const auto waits = end_waiting(now());
   if (!closed) {
     if (quiet && !links_.empty() && now() >= used_ + kUnusedMax) give_up(links_.back());
@@ -237,13 +237,22 @@ void ClientChannel::look() {
 }
 
 /// Neither its deadline nor a cancel ends a call that gRPC has begun to write to such a link.
-void ClientChannel::end_stuck(nanoseconds patience) {
+void ClientChannel::end_stuck() {
   links_.remove_if([&](Link& link) {
-    if (link.pump->outward.rest == nullptr || now() - link.took < patience) return false;
+    if (link.pump->outward.rest == nullptr || now() - link.took < patience()) return false;
     give_up(link);
     sy_pump_stop(link.pump, SY_CLOSE_TIMED_OUT);
     return true;
   });
+}
+
+/// With a link that takes nothing. Who has a channel of a replaced provider cannot close it, only
+/// cancel its calls.
+nanoseconds ClientChannel::patience() {
+  const std::lock_guard lock{mutex_};
+  const auto cancelled = [](const auto& call) { return call.first->cancelled(); };
+  const auto unwanted = closed_ || (!calls_.empty() && std::ranges::all_of(calls_, cancelled));
+  return unwanted ? kLookInterval : kWriteTimeout;
 }
 
 /// Ends calls that wait and have no time left, or nobody who wants them. True when some still wait.

@@ -127,7 +127,8 @@ private:
   // [loop]
   static void looked_for(void* self);
   void look();
-  void end_stuck(std::chrono::nanoseconds patience);
+  void end_stuck();
+  [[nodiscard]] std::chrono::nanoseconds patience();
   [[nodiscard]] bool end_waiting(std::chrono::nanoseconds now);
   void dial();
   static void dialled(void* dialling, sy_status status, sy_connection* wire, const sy_error* error);

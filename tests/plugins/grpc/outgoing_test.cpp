@@ -392,21 +392,47 @@ TEST_F(Outgoing, ClosesAConnectionThatIsNotUsed) {
   EXPECT_TRUE(second.wait().status.ok());
 }
 
-TEST_F(Outgoing, EndsACallWhoseServerGrantsAllAndTakesNothing) {
+class Stuck : public Outgoing {
+protected:
+  /// A server that grants all, and takes nothing but the first frame of a large message.
+  auto stuck_server() {
+    start(stream, "/test.Service/Bidi", SY_GRPC_BIDIRECTIONAL, {});
+    auto server = play_server();
+    server.send(FrameType::WindowUpdate, 0, 0, "\x10\0\0\0"sv);
+    server.send(FrameType::WindowUpdate, 0, 1, "\x10\0\0\0"sv);
+    server.begin_answer(1);
+    server.send(FrameType::Data, 0, 1, "\0\0\0\0\0"sv);
+    EXPECT_EQ(stream.receive(), SY_OK);
+    EXPECT_EQ(stream.received.wait().status, SY_OK); // it knows of the windows
+    EXPECT_EQ(stream.send(std::string(2U << 20, 'x')), SY_OK);
+    EXPECT_TRUE(server.find(FrameType::Data));
+    return server;
+  }
+
+  /// Waits for gRPC's threads, `limit` at most.
+  bool has_ended(std::chrono::milliseconds limit) const {
+    return ended.wait_for(limit) == std::future_status::ready;
+  }
+
   Stream stream;
-  start(stream, "/test.Service/Bidi", SY_GRPC_BIDIRECTIONAL, {});
-  auto server = play_server();
-  server.send(FrameType::WindowUpdate, 0, 0, "\x10\0\0\0"sv);
-  server.send(FrameType::WindowUpdate, 0, 1, "\x10\0\0\0"sv);
-  server.begin_answer(1);
-  server.send(FrameType::Data, 0, 1, "\0\0\0\0\0"sv);
-  EXPECT_EQ(stream.receive(), SY_OK);
-  EXPECT_EQ(stream.received.wait().status, SY_OK); // it knows of the windows
-  EXPECT_EQ(stream.send(std::string(2U << 20, 'x')), SY_OK);
-  auto ended = stream.promise.get_future();
-  while (ended.wait_for(std::chrono::milliseconds{10}) != std::future_status::ready)
+  std::future<Ended> ended = stream.promise.get_future();
+};
+
+TEST_F(Stuck, CallEndsWhenItsServerHasTakenNothingForLong) {
+  const auto server = stuck_server();
+  while (!has_ended(std::chrono::milliseconds{10}))
     advance(30 * kSecond);
   EXPECT_EQ(ended.get().status.code, SY_GRPC_UNAVAILABLE);
+}
+
+// Its channel stays open when the provider has been replaced, and its maker waits for it in stop().
+TEST_F(Stuck, CallEndsSoonerWhenItIsCancelled) {
+  const auto server = stuck_server();
+  stream.stream->api->cancel(stream.stream);
+  for (int seconds = 0; seconds < 20 && !has_ended(std::chrono::milliseconds{50 * seconds});
+       ++seconds)
+    advance(kSecond);
+  EXPECT_TRUE(has_ended({}));
 }
 
 TEST_F(Outgoing, TakesNoDamagedAnswerForAGoodOne) {
