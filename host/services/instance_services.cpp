@@ -154,6 +154,7 @@ std::string InstanceServices::stopped(std::chrono::steady_clock::time_point dead
 void InstanceServices::give_up() {
   draining = true;
   phase = ServicePhase::Stopped;
+  shared.metrics.disregard_gauges(this); // it does not hear that its connections end
   if (shared.server_names != nullptr) shared.server_names->remove_all(this);
 }
 

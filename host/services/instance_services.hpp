@@ -82,7 +82,8 @@ struct InstanceServices {
   /// waits for a turn of the loops, at most until `deadline`; empty when there is none.
   [[nodiscard]] std::string stopped(std::chrono::steady_clock::time_point deadline);
 
-  /// It is called no more, though it has not stopped: → Stopped, and its server names are free.
+  /// It is called no more, though it has not stopped: → Stopped, its server names are free, and
+  /// gauges lose its share.
   void give_up();
 
   /// The timers and posts that would still call it at `deadline`, as leftovers() says them. They

@@ -20,6 +20,7 @@ struct sy_metric {
   prometheus::Counter* counter = nullptr; ///< one of the two is null
   prometheus::Gauge* gauge = nullptr;
   std::atomic<double> share = 0; ///< of the gauge: what this owner has added
+  bool disregarded = false;      ///< guarded by the mutex of all
 };
 
 namespace switchyard::host {
@@ -110,8 +111,19 @@ struct Metrics::State {
     return SY_OK;
   }
 
+  /// A gauge is the sum of its shares.
+  std::vector<prometheus::MetricFamily> collect() {
+    const std::lock_guard lock{mutex};
+    std::map<prometheus::Gauge*, double> sums;
+    for (const auto& metric : metrics) {
+      if (metric->gauge != nullptr) sums[metric->gauge] += metric->disregarded ? 0 : +metric->share;
+    }
+    for (const auto& [gauge, sum] : sums)
+      gauge->Set(sum);
+    return registry.Collect();
+  }
+
   void withdraw(const sy_metric& metric) {
-    if (metric.gauge != nullptr) metric.gauge->Decrement(metric.share);
     const auto found = names.find(metric.name);
     if (--found->second.owners != 0) return;
     if (found->second.counter != nullptr) {
@@ -147,6 +159,12 @@ sy_status Metrics::declare_gauge(
   return state_->declare(owner, plugin, name, false, help, metric);
 }
 
+void Metrics::disregard_gauges(const void* owner) {
+  const std::lock_guard lock{state_->mutex};
+  for (const auto& metric : state_->metrics)
+    metric->disregarded |= metric->owner == owner;
+}
+
 void Metrics::withdraw(const void* owner) {
   const std::lock_guard lock{state_->mutex};
   std::erase_if(state_->metrics, [&](const auto& metric) {
@@ -159,7 +177,7 @@ void Metrics::withdraw(const void* owner) {
 std::vector<Metrics::Sample> Metrics::samples(std::string_view plugin) const {
   const auto prefix = exposed_name(plugin, {});
   std::vector<Sample> all;
-  for (const auto& family : state_->registry.Collect()) {
+  for (const auto& family : state_->collect()) {
     if (family.metric.empty() || !family.name.starts_with(prefix)) continue;
     const auto counter = family.type == prometheus::MetricType::Counter;
     const auto& metric = family.metric.front(); // they have no labels
@@ -173,7 +191,7 @@ std::vector<Metrics::Sample> Metrics::samples(std::string_view plugin) const {
 }
 
 std::string Metrics::text() const {
-  return prometheus::TextSerializer{}.Serialize(state_->registry.Collect());
+  return prometheus::TextSerializer{}.Serialize(state_->collect());
 }
 
 const sy_metrics& metrics_table() noexcept {
@@ -198,7 +216,6 @@ const sy_metrics& metrics_table() noexcept {
           [](sy_metric* metric, double amount) noexcept {
             if (!std::isfinite(amount)) return;
             if (metric->gauge != nullptr) {
-              metric->gauge->Increment(amount);
               metric->share.fetch_add(amount);
             } else if (amount >= 0) {
               metric->counter->Increment(amount);

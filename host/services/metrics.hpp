@@ -40,6 +40,9 @@ public:
       std::string_view help,
       sy_metric** metric);
 
+  /// Gauges lose what `owner` has added, and what it adds from now on.
+  void disregard_gauges(const void* owner);
+
   /// Forgets every metric of `owner`. No add() may come after it.
   void withdraw(const void* owner);
 

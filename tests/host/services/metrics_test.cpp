@@ -61,6 +61,23 @@ TEST_F(TwoMetrics, CanBeReadOneByOne) {
   EXPECT_TRUE(process.services.metrics.samples("other").empty());
 }
 
+TEST_F(TwoMetrics, OfOneThatIsGivenUpOnlyTheCounterStillCounts) {
+  InstanceServices next{process.services, {}, "net-rpc", {}};
+  sy_metric* open_of_next = nullptr;
+  ASSERT_EQ(table.gauge(&next.host, text("streams"), text("Open now."), &open_of_next), SY_OK);
+  table.add(open_of_next, 1);
+  table.add(open, 5);
+  EXPECT_THAT(process.services.metrics.text(), HasSubstr("\nswitchyard_net_rpc_streams 6"));
+
+  instance.give_up();
+  table.add(open, -2); // a thread of its own may go on
+  table.add(calls, 7);
+
+  const auto exposed = process.services.metrics.text();
+  EXPECT_THAT(exposed, HasSubstr("\nswitchyard_net_rpc_streams 1"));
+  EXPECT_THAT(exposed, HasSubstr("\nswitchyard_net_rpc_calls_total 7"));
+}
+
 TEST(Metrics, RefuseWhatPrometheusWouldNotTake) {
   Metrics metrics;
   sy_metric* metric = nullptr;
