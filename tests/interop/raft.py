@@ -347,6 +347,16 @@ class Raft(ClusterTest):
             cluster.start(other)
             leader.server.wait_for_line("reached again", since=seen)
 
+    def test_a_dial_that_a_drain_ends_says_nothing_of_its_server(self):
+        deaf = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=0))
+        self.enterContext(socket.create_connection(deaf.getsockname()))  # the queue is full: no SYN is answered
+        with Cluster(self.directory, [Ours], ours={"io_timeout": "60s"}) as cluster:
+            self.change(cluster, "addnonvoter deaf {}:{}".format(*deaf.getsockname()))
+            leader = cluster.leader()
+            server = leader.server
+            leader.stop()
+            self.assertNotIn("cannot be reached", server.log)
+
     def test_goes_from_clear_text_to_tls(self):
         """By the steps of plugins/raft/README.md."""
         authority = Authority(pathlib.Path(self.directory) / "ca")

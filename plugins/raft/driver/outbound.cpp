@@ -109,6 +109,7 @@ void Outbound::dialled(void* context, sy_status status, sy_connection* raw, cons
   auto& self = *static_cast<Outbound*>(context);
   self.dialling_ = false;
   Connection connection{raw};
+  if (status == SY_CANCELLED) return self.fail(SY_CLOSE_INTERNAL); // by our own drain
   if (status != SY_OK) {
     self.all_.metrics.dials_failed.add();
     const auto told = error != nullptr ? std::string{error->text} : std::string{};
