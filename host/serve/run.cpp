@@ -117,7 +117,14 @@ public:
       if (const auto& unsaved = records_->unsaved(); !unsaved.empty())
         return "that crash cannot be counted, and " + unsaved + "; mend that and start again";
       if (sentence) log_->error("{}", *sentence);
+
+    } else if (struct stat left{}; ::stat(file.c_str(), &left) == 0 && left.st_size != 0) {
+      log_->error(
+          "{} is not empty, but holds no record that can be read: the server before this one may "
+          "have crashed, which is held against no plugin",
+          file);
     }
+
     ::unlink(file.c_str());
     // "critical", in the words of sd-daemon(3)
     if (!install_crash_box(file, everything_.format() == LogFormat::Journal ? "<2>" : ""))

@@ -60,6 +60,16 @@ class Crash(VersionCase):
         self.assertIn(-process.wait(), (signal.SIGILL, signal.SIGTRAP))
         self.assertIn("crashed signal=6 (SIGABRT)", process.log)
 
+    def test_whose_record_is_damaged_is_not_passed_over_in_silence(self):
+        self.write()
+        self.start().stop()
+        told = "crash is not empty, but holds no record that can be read"
+        process = self.start()
+        process.stop()
+        self.assertNotIn(told, process.log)
+        (self.directory / "data/crash").write_text("plugin=swapped generation=1 sha")
+        self.assertIn(told, self.start().log)
+
     def test_names_the_plugin_and_the_last_call_into_it(self):
         self.write(library=self.directory / "swapped_crash_in_serve.so")
         process = self.start()
