@@ -443,6 +443,11 @@ class Rehearsal(Swap):
             self.assertEqual(server.status()["stuck_loops"], [])
             self.assert_descriptors(server, descriptors)
 
+    def test_one_that_it_cannot_load_is_refused_although_it_may_lack_providers(self):
+        with Server(**self.settings("swapped_good")) as server:
+            self.assertRegex(self.refused(server, "swapped", version("rehearsed_user_not_rehearsed")), r"a trial of init\(\) failed: .*exit code 1")
+            server.wait_for_line(r"others than its owner can use it \(mode 0?750\)")
+
     def test_who_has_installed_such_a_file_is_told_of_the_next_start(self):
         shutil.copy(version("swapped_good"), version("installed"))
         with Server(**self.settings("installed")) as server:

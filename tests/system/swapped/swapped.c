@@ -5,9 +5,12 @@
 #include <switchyard/tls.h>
 
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
+#include <dlfcn.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
@@ -61,6 +64,12 @@ static sy_status check_config(sy_string config, sy_error* error) {
   raise(SIGSEGV);
 #elif defined(NICE_IN_PROBE)
   return tell_nice(error);
+#elif defined(NOT_REHEARSED) /* the next trial process loads nothing from a directory like that */
+  Dl_info own;
+  char copy[4096];
+  if (dladdr(refused, &own) == 0) return failure(error, "it does not find its file");
+  snprintf(copy, sizeof copy, "%s", own.dli_fname);
+  if (chmod(dirname(copy), 0750) != 0) return failure(error, "its directory stays as it is");
 #endif
   return SY_OK;
 }
