@@ -9,7 +9,7 @@ namespace switchyard::host {
 
 bool answers(const Served& served, const Examined& plugin, std::size_t protocol) {
   const auto& promised = plugin.manifest.protocols[protocol].trial;
-  const auto peer = promised ? Peer::connect(served.ports()[protocol]) : std::nullopt;
+  auto peer = promised ? served.connect(protocol) : std::nullopt;
   if (!peer) return false;
   peer->say(promised->send);
   return peer->hears(promised->answer);
@@ -17,7 +17,7 @@ bool answers(const Served& served, const Examined& plugin, std::size_t protocol)
 
 std::size_t answering(const Served& served, const Examined& plugin) {
   std::size_t count = 0;
-  for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
+  for (std::size_t protocol = 0; protocol < served.protocols(); ++protocol) {
     if (answers(served, plugin, protocol)) ++count;
   }
   return count;

@@ -53,6 +53,12 @@ void come_and_go(const PluginCheck& trial, const Examined& plugin, CaseResult& r
 /// The same with bytes that are none of its protocol's, or of no protocol's.
 void talk_nonsense(const PluginCheck& trial, const Examined& plugin, CaseResult& result);
 
+/// Connections of these two by turns, for a case in which each is dear.
+void mingle(const PluginCheck& trial, const Examined& plugin, CaseResult& result);
+
+/// Ends and connections again under TLS, where a protocol of mode "descriptor" comes to serve().
+void speak_tls(const PluginCheck& trial, const Examined& plugin, CaseResult& result);
+
 /// One version after another while connections are open, and what each leaves behind. An exclusive
 /// one is also handed back.
 void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& result);

@@ -23,6 +23,7 @@ constexpr NamedCase kCases[] = {
     {"ends", &end_while_serving, true},
     {"connections", &come_and_go, true},
     {"nonsense", &talk_nonsense, true},
+    {"tls", &speak_tls, true},
     {"swaps", &swap_often, false},
 };
 
@@ -52,6 +53,7 @@ check_plugin(const PluginCheck& trial, const std::function<void(const CaseResult
   }
 
   bool comes_up = plugin.has_value();
+  bool sound_in_clear = true;
   for (const auto& each : kCases) {
     CaseResult result{.name = each.name};
     const auto at = Clock::now();
@@ -61,11 +63,15 @@ check_plugin(const PluginCheck& trial, const std::function<void(const CaseResult
     } else if (each.needs_protocol && plugin->manifest.protocols.empty()) {
       result.verdict = Verdict::Skipped;
       result.did = "it serves no protocol";
+    } else if (each.run == &speak_tls && !sound_in_clear) {
+      result.verdict = Verdict::Skipped;
+      result.did = "it would find the same again";
     } else {
       each.run(trial, *plugin, result);
       // What cannot even be started says the same thing in every case.
       if (each.run == &try_configurations || each.run == &live_and_end)
         comes_up = result.verdict == Verdict::Passed;
+      if (result.verdict == Verdict::Found) sound_in_clear = false;
     }
     over(std::move(result), at);
   }

@@ -123,9 +123,6 @@ std::optional<Examined> examine_file(const PluginCheck& trial, CaseResult& resul
         "its id \"" + plugin.manifest.id +
         "\" may be another's, too: begin it with a domain of yours, such as com.example." +
         plugin.manifest.id);
-  if (plugin.takes_descriptors())
-    result.notes.emplace_back("no case speaks TLS, under which a protocol of mode \"descriptor\" "
-                              "comes to serve(): test that yourself");
   result.did = std::to_string(file.bytes().size() / 1024) + " KiB, " + plugin.manifest.id + ' ' +
                plugin.manifest.version;
   return plugin;

@@ -9,6 +9,9 @@
 
 namespace switchyard::host {
 
+/// How the connections of a check come: in clear, or under TLS without a certificate or with one.
+enum class PeerTls : std::uint8_t { None, Anonymous, Mutual };
+
 /// What `plugin check` is to do.
 struct PluginCheck {
   std::string file;
@@ -18,6 +21,7 @@ struct PluginCheck {
   std::uint32_t connections = 2'000; ///< well and badly behaved ones, in all
   std::uint64_t seed = 1;            ///< of what they say
   Isolation isolation = Isolation::None;
+  PeerTls tls = PeerTls::None; ///< set by the case of that name, for those that it repeats
 };
 
 enum class Verdict : std::uint8_t { Passed, Found, Skipped };

@@ -15,9 +15,9 @@ constexpr std::size_t kOpen = 16; ///< connections a protocol
 
 std::vector<Peer> open_on(const Served& served, const Examined& plugin) {
   std::vector<Peer> open;
-  for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
+  for (std::size_t protocol = 0; protocol < served.protocols(); ++protocol) {
     for (std::size_t at = 0; at < kOpen; ++at) {
-      auto peer = Peer::connect(served.ports()[protocol]);
+      auto peer = served.connect(protocol);
       if (!peer) return open;
       if (at % 2 == 1) peer->say(at % 4 == 1 ? "\n" : "x"); // some have begun to speak
       if (at % 4 == 2) peer->say(plugin.request(protocol));

@@ -1,10 +1,12 @@
 #include <host/check/heap_gauge.hpp>
 #include <host/check/served.hpp>
+#include <host/check/trial_certificate.hpp>
 #include <host/control/client.hpp>
 #include <host/file/read_file.hpp>
 #include <host/log/clean.hpp>
 #include <host/plugin/child_process.hpp>
 #include <host/plugin/refusal.hpp>
+#include <host/tls/contexts.hpp>
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
@@ -119,6 +121,11 @@ boost::system::result<Served, std::string> Served::start(const ServedPlugin& wha
   served.directory_ = std::move(pattern);
   served.isolated_ = what.isolation == Isolation::Process;
   served.with_ = what.with;
+  if (what.tls != PeerTls::None) {
+    auto made = make_trial_certificate(served.directory_);
+    if (!made) return "no certificate for the trial: " + made.error();
+    served.tls_ = *std::move(made);
+  }
 
   json::array with;
   for (const auto& other : what.with)
@@ -132,6 +139,8 @@ boost::system::result<Served, std::string> Served::start(const ServedPlugin& wha
       {"drain_ms", what.drain_ms},
       {"parent", ::getpid()},
       {"hands_back", what.hands_back},
+      {"tls", what.tls != PeerTls::None},
+      {"verify_incoming", what.tls == PeerTls::Mutual},
       {"isolated", what.isolation == Isolation::Process}}));
   if (!request.open()) return failed("no request for the trial");
   served.process_ = spawn(request.get(), served.directory_);
@@ -146,6 +155,7 @@ Served::Served(Served&& other) noexcept
       process_{std::exchange(other.process_, 0)},
       ended_{std::move(other.ended_)},
       ports_{std::move(other.ports_)},
+      tls_{std::move(other.tls_)},
       isolated_{other.isolated_},
       with_{std::move(other.with_)} {}
 
@@ -177,6 +187,10 @@ std::string Served::wait_until_ready() {
     if (Clock::now() > deadline) return "it was not ready within a minute";
     pause();
   }
+}
+
+std::optional<Peer> Served::connect(std::size_t protocol) const {
+  return Peer::connect(ports_[protocol], tls_ ? tls_->client(true) : nullptr);
 }
 
 std::vector<pid_t> Served::processes() const {
@@ -279,15 +293,20 @@ std::uint64_t Served::connections_left(std::chrono::milliseconds limit) const {
   }
 }
 
+std::uint64_t Served::failed() const {
+  const auto asked = plugin();
+  return asked.contains("errors") ? asked.at("errors").to_number<std::uint64_t>() : 0;
+}
+
 std::uint64_t Served::refused() const {
+  if (isolated_ && tls_) return failed(); // the host closes both kinds as internal there
   const auto now = status();
   if (now.empty()) return 0;
   return now.at("connections").at("closed").at("refused").to_number<std::uint64_t>();
 }
 
 std::uint64_t Served::closed_as_internal() const {
-  const auto asked = plugin();
-  const auto errors = asked.contains("errors") ? asked.at("errors").to_number<std::uint64_t>() : 0;
+  const auto errors = failed();
   return errors - std::min(errors, refused());
 }
 

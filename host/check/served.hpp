@@ -1,5 +1,7 @@
 #pragma once
 
+#include <host/check/finding.hpp>
+#include <host/check/peer.hpp>
 #include <host/check/process_state.hpp>
 #include <host/config/isolation.hpp>
 #include <host/plugin/file_descriptor.hpp>
@@ -10,11 +12,15 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace switchyard::host {
+
+class TlsContexts;
 
 /// argv[1] of the process that serves a plugin under trial.
 inline constexpr std::string_view kServedCommand = "serve-on-trial";
@@ -35,6 +41,7 @@ struct ServedPlugin {
   std::uint64_t drain_ms = 10'000;
   Isolation isolation = Isolation::None;
   bool hands_back = false; ///< every hand-over of an exclusive plugin fails once it is made
+  PeerTls tls = PeerTls::None;
 };
 
 /// Its name in the configuration that is made.
@@ -60,8 +67,10 @@ public:
   Served(Served&&) noexcept;
   Served& operator=(Served&&) = delete;
 
-  /// Of its protocols, in their order.
-  [[nodiscard]] const std::vector<std::uint16_t>& ports() const noexcept { return ports_; }
+  [[nodiscard]] std::size_t protocols() const noexcept { return ports_.size(); }
+
+  /// A new connection of its protocol number `protocol`; nothing when the server takes none.
+  [[nodiscard]] std::optional<Peer> connect(std::size_t protocol) const;
 
   /// The server's, and the plugin's if it has one.
   [[nodiscard]] std::vector<pid_t> processes() const;
@@ -145,6 +154,7 @@ private:
 
   /// Empty when the server has gone, which is seen elsewhere.
   [[nodiscard]] boost::json::object status() const;
+  [[nodiscard]] std::uint64_t failed() const; ///< connections, refused ones among them
   [[nodiscard]] std::string log() const;
   [[nodiscard]] std::string verdict(int wait_status) const;
   [[nodiscard]] std::string wait_until_ready();
@@ -155,7 +165,8 @@ private:
   std::string directory_;
   pid_t process_ = 0; ///< 0: reaped
   FileDescriptor ended_;
-  std::vector<std::uint16_t> ports_;
+  std::vector<std::uint16_t> ports_;       ///< of its protocols, in their order
+  std::shared_ptr<const TlsContexts> tls_; ///< of its peers; null: they speak in clear
   bool isolated_ = false;
   std::vector<OtherPlugin> with_;
 };

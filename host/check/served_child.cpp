@@ -1,5 +1,6 @@
 #include <host/check/heap_gauge.hpp>
 #include <host/check/served.hpp>
+#include <host/check/trial_certificate.hpp>
 #include <host/serve/run.hpp>
 
 #include <boost/json/parse.hpp>
@@ -49,7 +50,9 @@ int serve_on_trial() {
   Config config;
   config.file = kTrialFile;
   config.host.data_dir = request.at("directory").as_string();
-  offer_heap_gauges(std::filesystem::path{config.host.data_dir}.parent_path());
+  const auto directory = std::filesystem::path{config.host.data_dir}.parent_path();
+  offer_heap_gauges(directory);
+  if (request.at("tls").as_bool()) config.tls = trial_certificate(directory);
   config.host.loops = 2;
   config.limits.connections_per_client = 0;
   config.limits.drain_timeout =
@@ -60,7 +63,9 @@ int serve_on_trial() {
   config.listeners.push_back(listener("server", ""));
   for (const auto& protocol : request.at("protocols").as_array()) {
     const std::string name{protocol.as_string()};
-    config.listeners.push_back(listener(name, name));
+    auto& own = config.listeners.emplace_back(listener(name, name));
+    own.tls = config.tls.has_value();
+    own.verify_incoming = request.at("verify_incoming").as_bool();
   }
   std::size_t number = 0;
   for (const auto& other : request.at("with").as_array())

@@ -59,8 +59,8 @@ std::optional<boost::json::object> left(const Served& served, std::string_view n
 /// A connection of each protocol, which `asks` the request of its trial or is silent.
 std::vector<Peer> one_of_each(const Served& served, const Examined& plugin, bool asks) {
   std::vector<Peer> open;
-  for (std::size_t protocol = 0; protocol < served.ports().size(); ++protocol) {
-    auto peer = Peer::connect(served.ports()[protocol]);
+  for (std::size_t protocol = 0; protocol < served.protocols(); ++protocol) {
+    auto peer = served.connect(protocol);
     if (!peer) continue;
     if (asks) peer->say(plugin.request(protocol));
     open.push_back(*std::move(peer));
@@ -118,16 +118,16 @@ void ask_across(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   auto served = Served::start(served_plugin(trial, plugin));
   if (!served) return result.find(said_by_host(served.error()));
   std::vector<std::pair<const Protocol&, Peer>> begun;
-  for (std::size_t index = 0; index < served->ports().size(); ++index) {
+  for (std::size_t index = 0; index < served->protocols(); ++index) {
     if (plugin.request(index).size() < 2 || !answers(*served, plugin, index)) continue;
-    auto peer = Peer::connect(served->ports()[index]);
+    auto peer = served->connect(index);
     if (!peer) continue;
     peer->say(plugin.request(index).substr(0, 1));
     begun.emplace_back(plugin.manifest.protocols[index], *std::move(peer));
   }
   if (begun.empty() || !served->swap()) return;
   static_cast<void>(served->connections_left(kCutLimit));
-  for (const auto& [protocol, peer] : begun) {
+  for (auto& [protocol, peer] : begun) {
     peer.say(std::string_view{protocol.trial->send}.substr(1));
     if (peer.hears(protocol.trial->answer)) continue;
     result.notes.push_back(

@@ -31,7 +31,7 @@ using Behave = std::function<void(Peer& peer, std::size_t at)>;
 bool behave(const Served& served, std::size_t count, const Behave& how) {
   std::vector<Peer> open;
   for (std::size_t at = 0; at < count; ++at) {
-    auto peer = Peer::connect(served.ports()[at % served.ports().size()]);
+    auto peer = served.connect(at % served.protocols());
     if (!peer) return false;
     how(*peer, at);
     open.push_back(*std::move(peer));
@@ -189,60 +189,70 @@ std::string nonsense(std::mt19937_64& random) {
   return text;
 }
 
+/// Every way that TCP knows, with the request of its protocol or without.
+Behave coming_and_going(const Examined& plugin) {
+  return [&plugin](Peer& peer, std::size_t at) {
+    const auto request = plugin.request(at % plugin.manifest.protocols.size());
+    switch (at / 7 % 9) {
+    case 0: break; // says nothing
+    case 1: peer.shut_write(); break;
+    case 2:
+      peer.say("a");
+      peer.reset();
+      break;
+    case 3:
+      peer.say("\n");
+      peer.shut_write();
+      break;
+    case 4: peer.say(request); break; // and reads no answer
+    case 5:
+      peer.say(request);
+      peer.shut_write();
+      break;
+    case 6:
+      peer.say(request);
+      peer.reset();
+      break;
+    case 7: peer.say(request.substr(0, request.size() / 2)); break;
+    default: peer.reset();
+    }
+  };
+}
+
+Behave talking_nonsense(std::uint64_t seed) {
+  return [random = std::mt19937_64{seed}](Peer& peer, std::size_t at) mutable {
+    const auto text = nonsense(random);
+    const auto half = text.size() / 2;
+    peer.say(std::string_view{text}.substr(0, half));
+    peer.say(std::string_view{text}.substr(half));
+    if (at % 3 == 0) peer.shut_write();
+    if (at % 3 == 1) peer.reset();
+  };
+}
+
 } // namespace
 
 void come_and_go(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
   result.did = std::to_string(trial.connections) + " connections that come and go";
-  under(
-      trial,
-      plugin,
-      [&plugin](Peer& peer, std::size_t at) {
-        const auto request = plugin.request(at % plugin.manifest.protocols.size());
-        switch (at / 7 % 9) {
-        case 0: break; // says nothing
-        case 1: peer.shut_write(); break;
-        case 2:
-          peer.say("a");
-          peer.reset();
-          break;
-        case 3:
-          peer.say("\n");
-          peer.shut_write();
-          break;
-        case 4: peer.say(request); break; // and reads no answer
-        case 5:
-          peer.say(request);
-          peer.shut_write();
-          break;
-        case 6:
-          peer.say(request);
-          peer.reset();
-          break;
-        case 7: peer.say(request.substr(0, request.size() / 2)); break;
-        default: peer.reset();
-        }
-      },
-      "while connections came and went",
-      result);
+  under(trial, plugin, coming_and_going(plugin), "while connections came and went", result);
 }
 
 void talk_nonsense(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
-  result.did = std::to_string(trial.connections) + " malformed connections, --seed " +
-               std::to_string(trial.seed);
-  std::mt19937_64 random{trial.seed};
-  under(
-      trial,
-      plugin,
-      [&random](Peer& peer, std::size_t at) {
-        const auto text = nonsense(random);
-        const auto half = text.size() / 2;
-        peer.say(std::string_view{text}.substr(0, half));
-        peer.say(std::string_view{text}.substr(half));
-        if (at % 3 == 0) peer.shut_write();
-        if (at % 3 == 1) peer.reset();
-      },
-      "while malformed connections came (--seed " + std::to_string(trial.seed) + ")",
-      result);
+  const auto seed = "--seed " + std::to_string(trial.seed);
+  result.did = std::to_string(trial.connections) + " malformed connections, " + seed;
+  const auto when = "while malformed connections came (" + seed + ")";
+  under(trial, plugin, talking_nonsense(trial.seed), when, result);
+}
+
+void mingle(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
+  const auto well = coming_and_going(plugin);
+  const auto badly = talking_nonsense(trial.seed);
+  const auto either = [&](Peer& peer, std::size_t at) {
+    (at / plugin.manifest.protocols.size() % 2 == 0 ? well : badly)(peer, at);
+  };
+  const auto when =
+      "while well and badly behaved connections came (--seed " + std::to_string(trial.seed);
+  under(trial, plugin, either, when + ")", result);
 }
 
 } // namespace switchyard::host

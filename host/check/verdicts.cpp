@@ -106,6 +106,7 @@ void judge_retained(const Served& served, const Examined& plugin, CaseResult& re
 ServedPlugin served_plugin(const PluginCheck& trial, const Examined& plugin) {
   ServedPlugin served{.file = absolute_path(trial.file), .config = trial.config};
   served.isolation = trial.isolation;
+  served.tls = trial.tls;
   for (const auto& other : trial.with) { // FILE or FILE=JSON
     const auto end = std::min(other.find("={"), other.size());
     served.with.push_back(

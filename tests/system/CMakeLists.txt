@@ -129,7 +129,8 @@ endfunction()
 switchyard_faulty(faulty/manifest.json good reuses_memory keeps_a_line logs_its_stop leaves_a_descriptor leaves_a_descriptor_each leaves_memory leaves_memory_each
   leaves_a_thread leaves_a_timer keeps_ticking never_drains fails_to_drain keeps_connections blocks_in_serve crashes_on_a_byte hangs_in_stop nodelete
   adopts_and_fails misses_its_backend miscounts_on_a_byte traps_in_activate
-  exits_in_stop fails_to_stop blocks_in_send imports_alarm fails_on_a_byte is_full drops_its_own drops_what_it_inherits fills_a_pool traps_in_destroy)
+  exits_in_stop fails_to_stop blocks_in_send imports_alarm fails_on_a_byte is_full drops_its_own drops_what_it_inherits fills_a_pool traps_in_destroy
+  crashes_under_tls leaks_under_tls)
 file(READ faulty/manifest.json manifest)
 string(JSON user SET "${manifest}" requires "[{\"interface\": \"switchyard.netrpc.client/1\"}]")
 file(CONFIGURE OUTPUT ${faulty}/user.json CONTENT "${user}" @ONLY)
@@ -141,6 +142,8 @@ string(JSON manifest SET "${manifest}" protocols 0 trial "{\"send\": \"61736b0a\
 file(CONFIGURE OUTPUT ${faulty}/promised.json CONTENT "${manifest}" @ONLY)
 switchyard_faulty(${faulty}/promised.json asserts_when_asked logs_why_it_closes loses_places drains_at_once)
 string(JSON manifest REMOVE "${manifest}" protocols 0 trial send)
+file(CONFIGURE OUTPUT ${faulty}/greeting.json CONTENT "${manifest}" @ONLY)
+switchyard_faulty(${faulty}/greeting.json refuses_tls)
 string(JSON manifest SET "${manifest}" exclusive true)
 string(JSON manifest SET "${manifest}" state "{\"version\": 1}")
 file(CONFIGURE OUTPUT ${faulty}/exclusive.json CONTENT "${manifest}" @ONLY)
@@ -181,6 +184,7 @@ switchyard_system_test(grpc_attacks)
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   switchyard_system_test(plugin_check)
   set_property(TEST system:plugin_check APPEND PROPERTY ENVIRONMENT SWITCHYARD_FAULTY=${faulty})
+  set_tests_properties(system:plugin_check PROPERTIES TIMEOUT 1200)  # some 20 000 handshakes: 7 ms each where OpenSSL is set up to prefer P-384
   switchyard_faulty(faulty/manifest.json overflows_a_number overflows_a_buffer)
   target_compile_options(faulty_overflows_a_number PRIVATE -fsanitize=undefined)
   target_link_options(faulty_overflows_a_number PRIVATE -fsanitize=undefined -Wl,-z,undefs) # clang links no runtime to it

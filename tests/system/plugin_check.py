@@ -40,6 +40,8 @@ FAULTS = {
     "overflows_a_number": ("nonsense", r", a sanitizer said: \S*faulty\.c:\d+:\d+: runtime error: signed integer overflow"),
     "blocks_in_serve": ("connections", r"^while connections came and went, a loop waited most of the time for a socket, .*: never block"),
     "blocks_in_send": ("connections", r"a loop waited most of the time for a socket"),
+    "crashes_under_tls": ("tls", r": it was ended by SIGILL in the plugin .* during serve\(\)$"),
+    "leaks_under_tls": ("tls", r"^400 descriptors more are open after 400 connections"),
     "fails_to_drain": ("life", r"^after a life without a connection, drain\(\) failed.*return SY_OK"),
     "logs_why_it_closes": ("swaps", r"^in swap 1, the new generation was refused: .*; the log says: plugin.trial: no table$"),
     "stays_closed": ("swaps", r"^after a swap that had failed, the old generation did not serve again: take_over\(\)"),
@@ -69,13 +71,13 @@ class GoodPlugins(unittest.TestCase):
         return "\n".join(note for case in report["cases"] for note in case["notes"])
 
     def test_echo(self):
-        self.assertRegex(self.passes(server.PLUGINS / "echo.so", quick=not server.SOAK), r"^no case speaks TLS[^\n]*$")
+        self.assertEqual(self.passes(server.PLUGINS / "echo.so", quick=not server.SOAK), "")
 
     def test_echo_with_a_configuration(self):
         self.passes(server.PLUGINS / "echo.so", "--config", '{"greeting":"hello"}')
 
     def test_echo_in_a_process_of_its_own(self):
-        self.passes(server.PLUGINS / "echo.so", "--isolated")
+        self.assertEqual(self.passes(server.PLUGINS / "echo.so", "--isolated"), "")
 
     def test_one_that_could_not_be_unloaded(self):
         file = FAULTY / "faulty_nodelete.so"
@@ -119,6 +121,9 @@ class GoodPlugins(unittest.TestCase):
         for options in [], ["--isolated"]:
             self.assertIn("it refused 600 connections", self.passes(FAULTY / "faulty_is_full.so", *options))
 
+    def test_one_that_answers_in_clear_only(self):
+        self.assertRegex(self.passes(FAULTY / "faulty_refuses_tls.so"), r"^protocol faulty did not give the answer of its trial to a client with")
+
     def test_one_whose_pool_fills_late(self):
         self.assertIn("grew by 8 and then no more", self.passes(FAULTY / "faulty_fills_a_pool.so"))
 
@@ -150,6 +155,8 @@ class BadPlugins(unittest.TestCase):
                 found = findings(report)
                 self.assertIn(case, found)
                 self.assertTrue(any(re.search(sentence, finding) for finding in found[case]), found)
+        verdicts = {case["name"]: case["verdict"] for case in reports["fails_on_a_byte"][1]["cases"]}
+        self.assertEqual(verdicts["tls"], "skipped")
         self.assertRegex(findings(reports["crashes_on_a_byte"][1])["ends"][0], r"^it left \d+ connections? open, .*abort_all\(\)")
 
     def test_a_request_is_sent_and_a_failed_assertion_told_with_its_place(self):

@@ -23,6 +23,9 @@
 #if defined(GOES_ON) || defined(STAYS_CLOSED) || defined(SERVES_ON)
 #define EXCLUSIVE
 #endif
+#if defined(CRASHES_UNDER_TLS) || defined(LEAKS_UNDER_TLS) || defined(REFUSES_TLS)
+#define KNOWS_TLS
+#endif
 #if defined(LOSES_PLACES) || defined(DRAINS_AT_ONCE)
 #define ANSWERS
 #endif
@@ -285,7 +288,18 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   (void)protocol;
   guest->instance = instance;
   guest->connection = connection;
-#if defined(LEAVES_A_DESCRIPTOR_EACH)
+#if defined(KNOWS_TLS)
+  sy_connection_info info = {.struct_size = sizeof info};
+  (void)connection->api->describe(connection, &info);
+#endif
+#if defined(CRASHES_UNDER_TLS) /* at the name of a client */
+  if (info.peer_names.size != 0) __builtin_trap();
+#elif defined(LEAKS_UNDER_TLS)
+  if (info.tls && dup(0) < 0) return SY_INTERNAL;
+#elif defined(REFUSES_TLS) /* no fault */
+  size_t written = 0;
+  if (!info.tls) (void)connection->api->try_write(connection, &(sy_bytes){"ok\n", 3}, 1, &written);
+#elif defined(LEAVES_A_DESCRIPTOR_EACH)
   if (dup(0) < 0) return SY_INTERNAL;
 #elif defined(LEAVES_MEMORY_EACH)
   static void* volatile left; /* or the compiler leaves it out */
