@@ -445,6 +445,16 @@ std::string Served::sanitizer_report() const {
   return {};
 }
 
+bool Served::lost_descriptor_zero() const {
+  const auto lost = [](pid_t process) {
+    const fs::path open = "/proc/" + std::to_string(process) + "/fd";
+    std::error_code none;
+    const auto zero = fs::read_symlink(open / "0", none).native(); // a file_of() its request
+    return !zero.starts_with("/memfd:request") && !fs::read_symlink(open / "2", none).empty();
+  };
+  return std::ranges::any_of(processes(), lost);
+}
+
 std::vector<std::string> Served::errors() const {
   std::vector<std::string> found;
   for (const auto* mark : {" error ", " critical "}) {

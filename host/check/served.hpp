@@ -146,6 +146,9 @@ public:
   /// The first thing that a sanitizer has found, with its place; empty when none has.
   [[nodiscard]] std::string sanitizer_report() const;
 
+  /// Whether it has ceased to have as descriptor 0 what it was started with.
+  [[nodiscard]] bool lost_descriptor_zero() const;
+
   /// The last errors in its log, a clause each.
   [[nodiscard]] std::vector<std::string> errors() const;
 

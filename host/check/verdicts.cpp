@@ -183,6 +183,10 @@ bool judge_alive(Served& served, const std::string& when, CaseResult& result) {
   const auto how = served.ended_early();
   if (!how.empty()) {
     result.find(when + ", the process ended: " + how);
+  } else if (served.lost_descriptor_zero()) { // the next close(0) meets what is another's
+    result.find(
+        when + ", descriptor 0 was closed, which is not the plugin's: set one that is not open "
+               "to -1, and close none twice");
   } else if (!judge_process(served, when, result)) {
     return false;
   }

@@ -27,8 +27,8 @@ void end_and_judge(
 /// Finds that a drain had to be cut, of a server that has no peers. True when one was.
 bool judge_drained(const Served& served, const std::string& when, CaseResult& result);
 
-/// Finds that the server, or the process of an isolated plugin, has ended by itself. True when it
-/// has.
+/// Finds that the server, or the process of an isolated plugin, has ended by itself, or has lost
+/// a descriptor. True then.
 bool judge_alive(Served& served, const std::string& when, CaseResult& result);
 
 /// Finds that it has closed connections for a fault of its own; to refuse one, as at a bound, is

@@ -42,6 +42,7 @@ FAULTS = {
     "blocks_in_send": ("connections", r"a loop waited most of the time for a socket"),
     "crashes_under_tls": ("tls", r": it was ended by SIGILL in the plugin .* during serve\(\)$"),
     "leaks_under_tls": ("tls", r"^400 descriptors more are open after 400 connections"),
+    "closes_zero": ("swaps", r"^in swap 1, descriptor 0 was closed, which is not the plugin's: set one that is not open to -1"),
     "fails_to_drain": ("life", r"^after a life without a connection, drain\(\) failed.*return SY_OK"),
     "logs_why_it_closes": ("swaps", r"^in swap 1, the new generation was refused: .*; the log says: plugin.trial: no table$"),
     "stays_closed": ("swaps", r"^after a swap that had failed, the old generation did not serve again: take_over\(\)"),

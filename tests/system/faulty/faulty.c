@@ -429,6 +429,8 @@ static void destroy(sy_instance* instance) {
 #if defined(FILLS_A_POOL)
   for (int place = 0; place < kPool && pool[place] != 0; ++place)
     close(pool[place]);
+#elif defined(CLOSES_ZERO) /* as a member that calloc() has filled, and nothing else */
+  close(0);
 #elif defined(TRAPS_IN_DESTROY)
   __builtin_trap();
 #endif
