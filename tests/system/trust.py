@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 from process import Process, needs, settles
-from server import BINARY, command
+from server import BINARY, ROOT, command
 from swap import VERSIONS
 from versions import VersionCase, key_pair
 
@@ -168,37 +168,40 @@ class Trust(VersionCase):
             for word in "serve", "check":
                 self.assertRegex(command(word, "--config", self.file, expected=1), f"{kept}, .* belongs to user 65534")
 
+    def check_as(self, user):
+        """`switchyard check`, running. The checkout may be out of that user's reach: it gets copies of what it needs from there."""
+        self.directory.chmod(0o755)
+        program = self.install(BINARY, "switchyard")
+        suppressions = self.install(ROOT / "tests/tsan.supp", "tsan.supp")
+        environment = os.environ | {"TSAN_OPTIONS": f"suppressions={suppressions}"}
+        checking = Process([program, "check", "--config", self.file], user=user, cwd=self.directory, env=environment)
+        self.addCleanup(checking.kill)
+        return checking
+
     def test_what_was_swapped_in_is_tried_by_the_user_who_serves_and_not_by_root(self):
         needs(os.geteuid() == 0, "only root gives files away")
         self.write()
         process = self.start()
         self.swap(self.other)
         process.stop()
-        self.directory.chmod(0o755)
         subprocess.run(["chown", "-R", "65534", self.directory / "data"], check=True)
-        check = [self.install(BINARY, "switchyard"), "check", "--config", self.file]  # the build may be out of that user's reach
         for user, sentence in (0, "are judged for user 65534 only"), (65534, "is started in the place of"):
-            checking = Process(check, user=user, cwd=self.directory)
-            self.addCleanup(checking.kill)
+            checking = self.check_as(user)
             checking.wait_for_line(sentence)
             self.assertEqual(checking.wait(), 0)
 
     def test_that_user_is_told_of_a_data_dir_that_only_root_could_make(self):
         needs(os.geteuid() == 0, "only root gives files away")
         self.write()
-        self.directory.chmod(0o755)
-        checking = Process([self.install(BINARY, "switchyard"), "check", "--config", self.file], user=65534, cwd=self.directory)
-        self.addCleanup(checking.kill)
+        checking = self.check_as(65534)
         checking.wait_for_line(f"but host.data_dir is not there, and this user cannot make it in {self.directory}: Permission denied")
         self.assertEqual(checking.wait(), 0)
 
     def test_that_user_is_named_when_the_configuration_is_only_roots(self):
         needs(os.geteuid() == 0, "only root gives files away")
         self.write()
-        self.directory.chmod(0o755)
         self.file.chmod(0o600)
-        checking = Process([self.install(BINARY, "switchyard"), "check", "--config", self.file], user=65534, cwd=self.directory)
-        self.addCleanup(checking.kill)
+        checking = self.check_as(65534)
         checking.wait_for_line("Permission denied; user 65534 has to be able to read it")
 
     def test_a_swapped_version_takes_its_new_signature_along(self):
