@@ -165,7 +165,7 @@ void try_configurations(const PluginCheck& trial, const Examined& plugin, CaseRe
     }
     using enum RefusalCode;
     const auto code = taken.error().code;
-    if (code == ProbeSignal || code == ProbeHang || code == ProbeExit)
+    if (code == ProbeSignal || code == ProbeKilled || code == ProbeHang || code == ProbeExit)
       result.find("with " + what + ": " + without_name(taken.error(), name));
   }
   result.did = std::to_string(tried) + " configurations";

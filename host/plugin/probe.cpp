@@ -155,6 +155,8 @@ OrRefusal<void> probe_plugin(
   }
   if (WIFSIGNALED(status)) {
     const auto number = WTERMSIG(status);
+    if (number == SIGKILL) // no fault raises it, so the plugin may be sound
+      return refuse(ProbeKilled, request.plugin, {request.path, heard.step, last_words});
     return refuse(
         ProbeSignal,
         request.plugin,

@@ -147,6 +147,10 @@ constexpr std::array kSentences{
 
     Sentence{ProbeFailed, "its trial process cannot be started: {}"},
     Sentence{ProbeSignal, "{} crashed its trial process {} (signal {}, {}){}"},
+    Sentence{
+        ProbeKilled,
+        "the trial process of {} was killed {} (signal 9, Killed): if memory has run out, the "
+        "kernel's log says so{}"},
     Sentence{ProbeHang, "{} hung its trial process {} for {}{}"},
     Sentence{ProbeExit, "{} ended its trial process {} (exit code {}){}"},
     Sentence{

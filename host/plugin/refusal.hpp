@@ -58,6 +58,7 @@ enum class RefusalCode : std::uint8_t {
   // probed: a child process loads it and judges the configuration
   ProbeFailed,
   ProbeSignal,
+  ProbeKilled,
   ProbeHang,
   ProbeExit,
   SymbolUndefined,

@@ -7,6 +7,7 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -227,6 +228,8 @@ static sy_status check_config(sy_string config, sy_error* error) {
   hang();
 #elif defined(ABORT_IN_CHECK)
   abort();
+#elif defined(KILLED_IN_CHECK)
+  raise(SIGKILL);
 #elif defined(EXIT_IN_CHECK)
   puts("bye");
   fflush(stdout);
