@@ -149,8 +149,8 @@ constexpr std::array kSentences{
     Sentence{ProbeSignal, "{} crashed its trial process {} (signal {}, {}){}"},
     Sentence{
         ProbeKilled,
-        "the trial process of {} was killed {} (signal 9, Killed): if memory has run out, the "
-        "kernel's log says so{}"},
+        "the trial process of {} was killed {} (signal 9, Killed): see in dmesg whether memory "
+        "has run out, and try again{}"},
     Sentence{ProbeHang, "{} hung its trial process {} for {}{}"},
     Sentence{ProbeExit, "{} ended its trial process {} (exit code {}){}"},
     Sentence{
