@@ -254,6 +254,11 @@ class BadPlugins(unittest.TestCase):
         code, report = check(server.PLUGINS / "echo.so", "--quick", "--config", '{"greeting":5}')
         self.assertEqual((code, list(findings(report))), (1, ["configurations"]))
 
+    def test_a_strange_configuration_that_ends_it(self):
+        code, report = check(FAULTY / "faulty_killed_by_a_setting.so", "--quick")
+        self.assertEqual((code, list(findings(report))), (1, ["configurations"]))
+        self.assertRegex(findings(report)["configurations"][0], r"^with .*: the trial process of .* was killed in check_config\(\)")
+
     def test_wrong_usage(self):
         for words in ([], ["--config", "[]", "x.so"], ["--swaps", "0", "x.so"]):
             done = subprocess.run([server.BINARY, "plugin", "check", *words], capture_output=True, timeout=LIMIT)

@@ -112,6 +112,14 @@ inherit(void* context, uint32_t protocol, sy_connection* connection, sy_bytes st
 }
 #endif
 
+#if defined(KILLED_BY_A_SETTING)
+static sy_status check_config(sy_string config, sy_error* error) {
+  (void)error;
+  if (config.size > strlen("{}")) raise(SIGKILL); /* as the kernel ends one that takes all memory */
+  return SY_OK;
+}
+#endif
+
 static sy_status init(const sy_host* host, sy_string config, sy_instance** made, sy_error* error) {
   (void)config, (void)error, (void)run_on;
   *made = calloc(1, sizeof **made);
@@ -466,6 +474,9 @@ const sy_plugin switchyard_plugin_v0 = {
     .id = SY_MANIFEST_ID,
     .version = SY_MANIFEST_VERSION,
     .manifest = SY_MANIFEST_JSON,
+#if defined(KILLED_BY_A_SETTING)
+    .check_config = check_config,
+#endif
     .init = init,
     .start = start,
     .activate = activate,
