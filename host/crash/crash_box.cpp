@@ -1,17 +1,17 @@
 #include <host/crash/boundary.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/crash/loaded_code.hpp>
+#include <host/crash/report_line.hpp>
 
 #include <array>
 #include <atomic>
 #include <charconv>
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <fstream>
-#include <poll.h>
-#include <pthread.h>
 #include <ucontext.h>
 #include <unistd.h>
 
@@ -19,8 +19,9 @@ namespace switchyard::host {
 
 namespace {
 
-constexpr std::size_t kRecordMax = 1024; // bytes, also of the line
-constexpr int kReaderLimitMs = 500;
+constexpr std::size_t kRecordMax = ReportLine::kSizeMax;
+/// A reader that has stopped is not to keep the process alive, with its sockets.
+constexpr std::chrono::milliseconds kReaderLimit{500};
 
 std::array<struct sigaction, 65> before; // what the handler gives way to
 std::atomic<int> record{-1};
@@ -29,39 +30,6 @@ std::atomic<const char*> line_prefix{""};
 std::atomic<bool> reporting{false};
 std::atomic<bool> goes_on{false}; // the process is not to exit
 thread_local constinit bool ending = false;
-
-/// Text put together without memory, for signal handlers; source: signal-safety(7).
-class Line {
-public:
-  Line& operator<<(std::string_view text) noexcept {
-    size_ += text.copy(text_ + size_, sizeof text_ - size_);
-    return *this;
-  }
-
-  Line& operator<<(std::uint64_t number) noexcept { return add(number, 10); }
-
-  Line& hex(std::uint64_t number) noexcept { return (*this << "0x").add(number, 16); }
-
-  void write_to(int descriptor) const noexcept {
-    static_cast<void>(!::write(descriptor, text_, size_)); // nobody is left to tell
-  }
-
-private:
-  Line& add(std::uint64_t number, int base) noexcept {
-    char digits[24];
-    const auto end = std::to_chars(digits, digits + sizeof digits, number, base).ptr;
-    return *this << std::string_view{digits, static_cast<std::size_t>(end - digits)};
-  }
-
-  char text_[kRecordMax];
-  std::size_t size_ = 0;
-};
-
-/// A reader that has stopped is not to keep the process alive, with its sockets.
-void say(const Line& line) noexcept {
-  pollfd room{STDERR_FILENO, POLLOUT, 0};
-  if (::poll(&room, 1, kReaderLimitMs) > 0) line.write_to(STDERR_FILENO);
-}
 
 std::string_view name_of(int signal) noexcept {
   switch (signal) {
@@ -79,36 +47,27 @@ std::string_view name_of(int signal) noexcept {
 void report(int signal, bool sent, const ucontext_t& context) noexcept {
   const auto found = sent ? std::nullopt : place_of(context);
   const auto place = found.value_or(CodePlace{});
-  const std::string_view function = current_boundary.function.load();
 
-  char thread[16] = "";
-  ::pthread_getname_np(::pthread_self(), thread, sizeof thread);
-  Line line;
+  ReportLine line;
   line << line_prefix.load() << "switchyard: crashed signal=" << static_cast<std::uint64_t>(signal)
-       << " (" << name_of(signal) << ") thread=" << thread;
+       << " (" << name_of(signal) << ")";
+  line.thread();
   if (found) {
-    line << (place.called ? " in a call of plugin " : " in plugin ") << place.plugin.data()
-         << " generation " << place.generation << " at offset ";
-    line.hex(place.offset) << " sha256=" << place.sha256.data();
+    line << place;
   } else if (sent) {
     line << " sent by another process";
   } else {
     line << " outside of every plugin at ";
     line.hex(program_counter(context));
   }
-  if (function.empty()) {
-    line << "; no call into a plugin was under way on this thread\n";
-  } else {
-    line << "; last call into a plugin: " << function << " of plugin "
-         << current_boundary.plugin.load() << "\n";
-  }
+  line.last_call();
 
-  Line kept;
+  ReportLine kept;
   kept << "plugin=" << place.plugin.data() << " generation=" << place.generation
        << " sha256=" << place.sha256.data() << " signal=" << static_cast<std::uint64_t>(signal)
-       << " function=" << function << "\n";
+       << " function=" << current_boundary.function.load() << "\n";
   kept.write_to(record);
-  say(line);
+  line.say(kReaderLimit);
 }
 
 /// The first process of a container outlives a signal that is only sent (pid_namespaces(7)).
@@ -138,8 +97,9 @@ void handle(int signal, siginfo_t* info, void* context) {
 
 void refuse_exit() noexcept {
   if (!goes_on || ::getpid() != process || ending) return;
-  say(Line{} << line_prefix.load()
-             << "switchyard: exit() was called while the server was to go on\n");
+  ReportLine line;
+  line << line_prefix.load() << "switchyard: exit() was called while the server was to go on\n";
+  line.say(kReaderLimit);
   std::abort();
 }
 
