@@ -394,27 +394,32 @@ std::string Served::other_file(std::string_view name) const {
   return {};
 }
 
-std::string Served::crash_site() const {
-  // The line is that of crash/crash_box.cpp.
+/// What a line of crash/report_line.hpp says of a place and a call, as a clause.
+std::string Served::site(const std::string& line) const {
   static const std::regex kSite{
       R"(thread=(\S+) (in(?: a call of)?) plugin (\S+) generation \d+ at offset (0x[0-9a-f]+))"};
   static const std::regex kCall{R"(last call into a plugin: (.*) of plugin (\S+))"};
-  constexpr std::string_view kMark = "switchyard: crashed ";
-  const auto all = log();
-  const auto lines = behind(all, kMark);
-  if (lines.empty()) return {};
   std::string clause;
   std::smatch said;
-  if (std::regex_search(lines.front(), said, kSite)) {
+  if (std::regex_search(line, said, kSite)) {
     const auto other = other_file(said.str(3));
     clause = ' ' + said.str(2) + ' ' + (other.empty() ? "the plugin" : other + " (--with)") +
              " at offset " + said.str(4) + " (addr2line -e FILE " + said.str(4) + ") on thread " +
              said.str(1);
   }
-  if (std::regex_search(lines.front(), said, kCall)) {
+  if (std::regex_search(line, said, kCall)) {
     const auto other = other_file(said.str(2));
     clause += ", during " + said.str(1) + (other.empty() ? "" : " of " + other);
   }
+  return clause;
+}
+
+std::string Served::crash_site() const {
+  constexpr std::string_view kMark = "switchyard: crashed ";
+  const auto all = log();
+  const auto lines = behind(all, kMark);
+  if (lines.empty()) return {};
+  auto clause = site(lines.front());
   if (const auto words = last_printed(std::string_view{all}.substr(0, all.find(kMark)));
       !words.empty())
     clause += ", after it had printed: " + words;
@@ -443,6 +448,14 @@ std::string Served::sanitizer_report() const {
     if (std::smatch said; std::regex_search(line, said, kReport)) return clean(said.str());
   }
   return {};
+}
+
+std::string Served::stray_close() const {
+  const auto lines = behind(log(), "switchyard: closed what was not open descriptor=");
+  if (lines.empty()) return {};
+  const auto& line = lines.front();
+  return "descriptor " + line.substr(0, line.find(' ')) + " was closed when it was not open" +
+         site(line);
 }
 
 bool Served::lost_descriptor_zero() const {

@@ -146,6 +146,9 @@ public:
   /// The first thing that a sanitizer has found, with its place; empty when none has.
   [[nodiscard]] std::string sanitizer_report() const;
 
+  /// The first close(2) of what was not open, with its place; empty when there has been none.
+  [[nodiscard]] std::string stray_close() const;
+
   /// Whether it has ceased to have as descriptor 0 what it was started with.
   [[nodiscard]] bool lost_descriptor_zero() const;
 
@@ -163,6 +166,7 @@ private:
   [[nodiscard]] std::string wait_until_ready();
   [[nodiscard]] bool ended_within(std::chrono::milliseconds limit) const;
   [[nodiscard]] std::string other_file(std::string_view name) const;
+  [[nodiscard]] std::string site(const std::string& line) const;
   int reap();
 
   std::string directory_;

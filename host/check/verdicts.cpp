@@ -64,6 +64,17 @@ void judge_sanitized(const Served& served, const std::string& when, CaseResult& 
     result.find(when + ", a sanitizer said: " + report);
 }
 
+/// Finds a close(2) of what was not open. True when there has been one.
+bool judge_closes(const Served& served, const std::string& when, CaseResult& result) {
+  const auto stray = served.stray_close();
+  if (stray.empty()) return false;
+  result.find(
+      when + ", " + stray +
+      ": in a busy server that number is another connection's by then; close none twice, and none "
+      "that was given to adopt() or refused in serve_descriptor()");
+  return true;
+}
+
 /// The first thing that the host had to do for it and that has `words` in it.
 std::optional<std::string> forced(const Served& served, std::string_view words) {
   for (auto& what : served.forced()) {
@@ -150,6 +161,7 @@ void judge_end(
     result.find(when + ", the process did not end well: " + said_by_host(how));
   judge_process(served, when, result);
   judge_sanitized(served, when, result);
+  judge_closes(served, when, result);
   judge_retained(served, plugin, result);
   judge_forgotten(served, result);
   if (const auto failed = served.failed_stops(); !failed.empty())
@@ -181,13 +193,14 @@ bool judge_drained(const Served& served, const std::string& when, CaseResult& re
 
 bool judge_alive(Served& served, const std::string& when, CaseResult& result) {
   const auto how = served.ended_early();
+  const bool stray = judge_closes(served, when, result); // first: it may be the cause of the rest
   if (!how.empty()) {
     result.find(when + ", the process ended: " + how);
   } else if (served.lost_descriptor_zero()) { // the next close(0) meets what is another's
     result.find(
         when + ", descriptor 0 was closed, which is not the plugin's: set one that is not open "
                "to -1, and close none twice");
-  } else if (!judge_process(served, when, result)) {
+  } else if (!judge_process(served, when, result) && !stray) {
     return false;
   }
   judge_sanitized(served, when, result);

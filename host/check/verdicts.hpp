@@ -28,7 +28,7 @@ void end_and_judge(
 bool judge_drained(const Served& served, const std::string& when, CaseResult& result);
 
 /// Finds that the server, or the process of an isolated plugin, has ended by itself, or has lost
-/// a descriptor. True then.
+/// a descriptor, or closed one that was not open. True then.
 bool judge_alive(Served& served, const std::string& when, CaseResult& result);
 
 /// Finds that it has closed connections for a fault of its own; to refuse one, as at a bound, is

@@ -82,6 +82,12 @@ void guess(Walk& walk) {
   walk.caller = place_at(first_return_address(walk.context));
 }
 
+std::optional<CodePlace> who_has_called(const Walk& walk) noexcept {
+  auto place = walk.caller ? walk.caller : place_at(current_boundary.code);
+  if (place) place->called = true;
+  return place;
+}
+
 thread_local constinit sigjmp_buf* way_out = nullptr;
 
 /// Sends the calling thread SIGSEGV in a second. Nothing when there is no timer to be had.
@@ -165,9 +171,14 @@ std::optional<CodePlace> place_of(const ucontext_t& context) noexcept {
   Walk walk{context};
   with_a_way_out(&unwind, walk);
   if (!walk.caller && !walk.passed) with_a_way_out(&guess, walk);
-  auto place = walk.caller ? walk.caller : place_at(current_boundary.code);
-  if (place) place->called = true;
-  return place;
+  return who_has_called(walk);
+}
+
+std::optional<CodePlace> place_of_caller() noexcept {
+  const ucontext_t uninterrupted{};
+  Walk walk{uninterrupted};
+  unwind(walk);
+  return who_has_called(walk);
 }
 
 } // namespace switchyard::host

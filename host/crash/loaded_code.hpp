@@ -52,6 +52,9 @@ private:
 /// handler.
 [[nodiscard]] std::optional<CodePlace> place_of(const ucontext_t& context) noexcept;
 
+/// The same of the calling thread, which no signal has interrupted.
+[[nodiscard]] std::optional<CodePlace> place_of_caller() noexcept;
+
 /// First thing in a handler of SIGSEGV and SIGBUS. Does not return when place_of() has run into the
 /// fault, on a stack that is damaged, or has given itself up: that goes on with what it has.
 void leave_faulting_search() noexcept;

@@ -2,6 +2,7 @@
 #include <host/crash/crash_box.hpp>
 #include <host/crash/loaded_code.hpp>
 #include <host/crash/signal_stack.hpp>
+#include <host/crash/stray_close.hpp>
 #include <host/isolate/channel.hpp>
 #include <host/isolate/child.hpp>
 #include <host/isolate/child_lane.hpp>
@@ -373,8 +374,9 @@ void run_isolated() {
     std::signal(of_the_host, SIG_IGN);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::prctl(PR_SET_NAME, "isolated-plugin"); // for ps and the crash box; else it is "exe"
-  // Its line goes to the host's log, behind one that the plugin may not have ended.
+  // Their lines go to the host's log, behind one that the plugin may not have ended.
   static_cast<void>(install_crash_box("/dev/null", "\n"));
+  tell_stray_closes("\n");
   const SignalStack for_crashes; // this is the plugin's control thread
   ::fcntl(kIsolatedControl, F_SETFD, FD_CLOEXEC);
   std::setvbuf(stdout, nullptr, _IOLBF, 0); // a pipe to the log: no line is to be lost in a crash

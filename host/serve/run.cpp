@@ -5,6 +5,7 @@
 #include <host/control/server.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/crash/signal_stack.hpp>
+#include <host/crash/stray_close.hpp>
 #include <host/file/new_file.hpp>
 #include <host/file/trusted_user.hpp>
 #include <host/json/member.hpp>
@@ -126,10 +127,12 @@ public:
     }
 
     ::unlink(file.c_str());
-    // "critical", in the words of sd-daemon(3)
-    if (!install_crash_box(file, everything_.format() == LogFormat::Journal ? "<2>" : ""))
+    // "critical" and "error", in the words of sd-daemon(3)
+    const bool journal = everything_.format() == LogFormat::Journal;
+    if (!install_crash_box(file, journal ? "<2>" : ""))
       log_->warn("a crash would leave no record: {}", file);
     make_exit_a_crash();
+    tell_stray_closes(journal ? "<3>" : "");
     for (const auto& sentence : records_->overlay(config))
       log_->warn("{}", sentence);
     return std::nullopt;

@@ -15,7 +15,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "system"))
 
-from process import SANITIZER_REPORT, START, TICK
+from process import FAULT_REPORT, START, TICK
 from server import Server
 
 PEER = os.environ.get("INTEROP_RAFT")
@@ -165,8 +165,8 @@ class Ours(Node):
         self.hang_up()
         self.server.kill()
         self.server.scratch.cleanup()
-        if SANITIZER_REPORT.search(self.server.log):
-            raise AssertionError(f"{self.name} has a sanitizer's report\n{self.server.log}")
+        if FAULT_REPORT.search(self.server.log):
+            raise AssertionError(f"{self.name} has reported a fault\n{self.server.log}")
 
     def stop(self):
         self.hang_up()

@@ -64,6 +64,12 @@ def findings(report):
     return {case["name"]: case["findings"] for case in report["cases"] if case["findings"]}
 
 
+def function_at(file, finding):
+    """The one that has made the call of which `finding` gives the place."""
+    returns_to = int(re.search(r"at offset (0x[0-9a-f]+)", finding)[1], 16)
+    return subprocess.run(["addr2line", "-f", "-e", file, hex(returns_to - 1)], capture_output=True, text=True).stdout.split()[0]
+
+
 class GoodPlugins(unittest.TestCase):
     def passes(self, file, *options, quick=True):
         code, report = check(file, *(["--quick"] if quick else []), *options)
@@ -164,9 +170,15 @@ class BadPlugins(unittest.TestCase):
         file = FAULTY / "faulty_asserts_when_asked.so"
         finding = findings(check(file, "--quick")[1])["connections"][0]
         self.assertRegex(finding, r"SIGABRT in a call of the plugin .*, after it had printed: .*faulty\.c:\d+: heard: Assertion")
-        offset = re.search(r"at offset (0x[0-9a-f]+)", finding)[1]
-        function = subprocess.run(["addr2line", "-f", "-e", file, hex(int(offset, 16) - 1)], capture_output=True, text=True).stdout
-        self.assertRegex(function, r"^heard\b")
+        self.assertRegex(function_at(file, finding), r"^heard\b")
+
+    def test_a_descriptor_that_is_closed_twice_is_told_with_its_place(self):
+        file = FAULTY / "faulty_closes_twice.so"
+        for options in [], ["--isolated"]:
+            with self.subTest(options):
+                (finding,) = findings(check(file, "--quick", *options)[1])["connections"]
+                self.assertRegex(finding, r", descriptor 90[01] was closed when it was not open in a call of the plugin .*, during serve\(\): ")
+                self.assertEqual(function_at(file, finding), "serve")
 
     def test_a_table_that_is_kept_beyond_its_lease(self):
         found = findings(check(FAULTY / "faulty_keeps_a_table.so", "--quick", "--with", server.PLUGINS / "netrpc.so")[1])

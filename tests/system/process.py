@@ -17,7 +17,8 @@ import unittest
 START = 60.0  # seconds until a server, even an instrumented one, has said what is waited for
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 TICK = os.sysconf("SC_CLK_TCK")
-SANITIZER_REPORT = re.compile(r"(ERROR|WARNING): (Address|Thread|Leak|UndefinedBehavior)Sanitizer|runtime error:")
+# Of a sanitizer, or of the server itself (host/crash/stray_close.hpp).
+FAULT_REPORT = re.compile(r"(ERROR|WARNING): (Address|Thread|Leak|UndefinedBehavior)Sanitizer|runtime error:|closed what was not open")
 
 
 class Process:
@@ -114,7 +115,7 @@ class Process:
         return code
 
     def stop(self, expected=0, limit=START):
-        """SIGTERM, and the exit code it must end with. A report of a sanitizer fails as well."""
+        """SIGTERM, and the exit code it must end with. A FAULT_REPORT fails as well."""
         if self.child.poll() is None:
             self.signal(signal.SIGTERM)
         try:
@@ -122,7 +123,7 @@ class Process:
         except subprocess.TimeoutExpired:
             self.kill()
             raise AssertionError(f"still running {limit} s after SIGTERM\n{self.log}") from None
-        if code != expected or SANITIZER_REPORT.search(self.log):
+        if code != expected or FAULT_REPORT.search(self.log):
             raise AssertionError(f"exit code {code}, not {expected}\n{self.log}")
 
     def kill(self):

@@ -3,6 +3,7 @@
 #include <host/crash/crash_box.hpp>
 #include <host/crash/loaded_code.hpp>
 #include <host/crash/sample.hpp>
+#include <host/crash/stray_close.hpp>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,6 +12,7 @@
 #include <sys/wait.h>
 
 #include <atomic>
+#include <cerrno>
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
@@ -26,7 +28,10 @@ extern "C" void __register_frame(void* table); // NOLINT: libgcc's
 namespace switchyard::host {
 namespace {
 
+using testing::AllOf;
 using testing::HasSubstr;
+using testing::Not;
+using testing::StartsWith;
 
 /// Machine code as a plugin's: mapped by itself, outside of this program.
 class Code {
@@ -352,6 +357,65 @@ TEST_F(Sample, GivesUpOnAThreadThatTakesNoSignal) {
   EXPECT_FALSE(sample(start(false)));
   stop();
   EXPECT_TRUE(sample(start(true)));
+}
+
+class StrayClose : public CrashBox {
+protected:
+  static constexpr int kNotOpen = 900;
+
+  /// What a process says that does `closes`, which returns whether they have ended as they must.
+  std::string said_of(const std::function<bool()>& closes) {
+    EXPECT_EQ(
+        crash([&] {
+          tell_stray_closes("<3>");
+          if (!closes()) ::_exit(1);
+        }),
+        0);
+    return said;
+  }
+
+  static bool fails(int descriptor) { return ::close(descriptor) == -1 && errno == EBADF; }
+};
+
+TEST_F(StrayClose, NamesThePluginThatHasCalled) {
+  const Code code;
+  const auto line = said_of([&] {
+    const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
+    const BoundaryCrossed crossed{"serve()", "other"};
+    code.call([] { ::close(kNotOpen); });
+    return true;
+  });
+  EXPECT_THAT(line, StartsWith("<3>switchyard: closed what was not open descriptor=900 thread="));
+  EXPECT_THAT(line, HasSubstr(" in a call of plugin netrpc generation 3 at offset 0x4"));
+  EXPECT_THAT(line, HasSubstr("; last call into a plugin: serve() of plugin other\n"));
+}
+
+TEST_F(StrayClose, BlamesNoPluginThatIsOnlyLoaded) {
+  const Code code;
+  const auto line = said_of([&] {
+    const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
+    return fails(kNotOpen);
+  });
+  EXPECT_THAT(line, HasSubstr(" outside of every plugin"));
+}
+
+TEST_F(StrayClose, IsNotToldAgainAtOnce) {
+  const auto lines = said_of([] { return fails(kNotOpen) && fails(kNotOpen + 1); });
+  EXPECT_THAT(lines, AllOf(HasSubstr("descriptor=900"), Not(HasSubstr("descriptor=901"))));
+}
+
+TEST_F(StrayClose, IsNeitherASoundOneNorOneOfNothing) {
+  EXPECT_EQ(said_of([] { return ::close(::dup(STDERR_FILENO)) == 0 && fails(-1); }), "");
+}
+
+TEST_F(StrayClose, OfAPluginsChildIsNotTold) {
+  const auto in_a_child = [] {
+    const auto child = ::fork();
+    if (child == 0) ::_exit(fails(kNotOpen) ? 0 : 1);
+    int status = -1;
+    return ::waitpid(child, &status, 0) == child && status == 0;
+  };
+  EXPECT_EQ(said_of(in_a_child), "");
 }
 
 } // namespace

@@ -51,6 +51,10 @@ struct guest {
   char said[256];
 };
 
+#if defined(CLOSES_TWICE)
+enum { kAboveAllOthers = 900 }; /* so that the second time meets nobody's */
+#endif
+
 #if defined(FILLS_A_POOL)
 enum { kPool = 8 };
 
@@ -365,6 +369,11 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   if (instance->loops->adopt(instance->host, ends[0], &own) == SY_OK)
     own->api->close(own, SY_CLOSE_INTERNAL);
   close(ends[1]);
+#elif defined(CLOSES_TWICE)
+  const int own =
+      fcntl(0, F_DUPFD, kAboveAllOthers + (int)instance->loops->current(instance->host));
+  close(own);
+  close(own);
 #elif defined(LOGS_WHY_IT_CLOSES)
   instance->host->log(instance->host, SY_LOG_ERROR, (sy_string){"no table", 8});
 #endif
