@@ -1,4 +1,5 @@
 #include <host/file/new_file.hpp>
+#include <host/file/read_directory.hpp>
 
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -8,6 +9,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <fcntl.h>
+#include <filesystem>
 #include <string_view>
 #include <unistd.h>
 #include <utility>
@@ -15,6 +17,9 @@
 
 namespace switchyard::host {
 namespace {
+
+/// Six characters alone would also be those of an operator's "FILE.backup".
+constexpr const char* kUnfinished = ".unfinished-";
 
 boost::system::error_code last_error() {
   return {errno, boost::system::system_category()};
@@ -38,9 +43,9 @@ bool sync_file(const std::string& path) {
   return synced;
 }
 
-bool sync_directory_of(const std::string& path) {
+std::string directory_of(const std::string& path) {
   const auto slash = path.rfind('/');
-  return sync_file(slash == std::string::npos ? "." : path.substr(0, slash + 1));
+  return slash == std::string::npos ? "." : path.substr(0, slash + 1);
 }
 
 /// Gives the finished file its name.
@@ -68,7 +73,7 @@ bool take_rights(int descriptor, const std::string& path) {
 
 /// Puts `file` on the disk beside its path, under the name that is returned.
 boost::system::result<std::string> write_beside(const FileToWrite& file, Existing existing) {
-  auto temporary = file.path + ".XXXXXX";
+  auto temporary = file.path + kUnfinished + "XXXXXX";
   const int descriptor = mkostemp(temporary.data(), O_CLOEXEC);
   if (descriptor < 0) return last_error();
 
@@ -109,9 +114,16 @@ write_files(std::span<const FileToWrite> files, Existing existing) {
     made[at] = existing == Existing::Keep ? files[at].path : std::string{};
   }
   for (const auto& file : files) {
-    if (!sync_directory_of(file.path)) return failed(file, last_error());
+    if (!sync_file(directory_of(file.path))) return failed(file, last_error());
   }
   return {};
+}
+
+void remove_unfinished(const std::string& path) {
+  const auto begins = std::filesystem::path{path + kUnfinished}.filename().native();
+  for (const auto& entry : read_directory(directory_of(path))) {
+    if (entry.path().filename().native().starts_with(begins)) unlink(entry.path().c_str());
+  }
 }
 
 boost::system::result<void> make_directories(const std::string& path) {
@@ -129,7 +141,7 @@ boost::system::result<void> make_directories(const std::string& path) {
 }
 
 boost::system::result<void> make_durable(const std::string& path) {
-  if (sync_file(path) && sync_directory_of(path)) return {};
+  if (sync_file(path) && sync_file(directory_of(path))) return {};
   return last_error();
 }
 

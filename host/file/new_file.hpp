@@ -37,6 +37,10 @@ struct Unwritten {
 [[nodiscard]] boost::system::result<void, Unwritten>
 write_files(std::span<const FileToWrite> files, Existing existing);
 
+/// Removes what processes that were killed while they wrote `path` have left beside it. For who
+/// alone writes that file.
+void remove_unfinished(const std::string& path);
+
 /// Makes the directory `path` and those above it that are missing. Whatever the umask allows, only
 /// their owner may write to them. Fails with what the system says.
 [[nodiscard]] boost::system::result<void> make_directories(const std::string& path);

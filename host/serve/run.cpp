@@ -105,6 +105,7 @@ public:
     auto records = SwapRecords::open(config.host.data_dir);
     if (!records) return records.error();
     records_.emplace(*std::move(records));
+    records_->tidy();
     const auto file = config_.host.data_dir + "/crash";
     if (const auto crash = read_crash_record(file)) {
       log_->error(

@@ -115,6 +115,10 @@ boost::system::result<SwapRecords, std::string> SwapRecords::open(const std::str
   return opened;
 }
 
+void SwapRecords::tidy() const {
+  remove_unfinished(data_dir_ + "/swapped.json"); // those in kept/ go with the next save()
+}
+
 std::vector<std::string> SwapRecords::overlay(Config& config) {
   std::vector<std::string> sentences;
   for (const auto& plugin : config.plugins) {

@@ -45,6 +45,9 @@ public:
   [[nodiscard]] static std::optional<std::string>
   of_a_stranger(const std::string& data_dir, uid_t serving);
 
+  /// Removes what a server that was killed has left half written. For the one that holds data_dir.
+  void tidy() const;
+
   /// From now on nothing is written: for who only wants to know what a start would do.
   void pretend() noexcept { pretends_ = true; }
 

@@ -613,6 +613,17 @@ class Swapped(VersionCase):
         self.assertRegex(self.ask("reload", "--discard"), "but the next start may .*swapped.json cannot be written")
         process.stop()
 
+    def test_half_recorded_is_tidied_by_the_next_server_and_by_nobody_else(self):
+        process = self.start()
+        half = self.directory / "data/swapped.json.unfinished-a1b2c3"
+        half.write_text("{")
+        command("check", "--config", self.file)
+        command("serve", "--config", self.file, expected=1)
+        self.assertTrue(half.exists(), "the server that runs may be writing it")
+        process.stop()
+        self.start().stop()
+        self.assertFalse(half.exists())
+
     def test_leaves_a_record_that_is_refused_when_it_is_broken(self):
         process = self.start()
         self.swap(self.other)

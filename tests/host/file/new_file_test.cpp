@@ -1,8 +1,10 @@
 #include <host/file/new_file.hpp>
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -80,6 +82,25 @@ TEST_F(NewFile, IsNotLeftWhenAnotherOfItsSetIsThere) {
   ASSERT_TRUE(write_files(files, Existing::Replace));
   EXPECT_EQ(read(), "new");
   EXPECT_EQ(names(), 2);
+}
+
+TEST_F(NewFile, OfAWriterThatWasKilledIsRemovedAndNothingElse) {
+  for (const auto& name : {path(), path() + ".backup"})
+    ASSERT_TRUE(write_file(name, "old", 0600, Existing::Keep));
+  const auto dies_writing = [this] {
+    const rlimit nothing{};
+    setrlimit(RLIMIT_CORE, &nothing);
+    setrlimit(RLIMIT_FSIZE, &nothing);
+    std::signal(SIGXFSZ, SIG_DFL);
+    static_cast<void>(write_file(path(), "new", 0600, Existing::Replace));
+  };
+  EXPECT_EXIT(dies_writing(), testing::KilledBySignal(SIGXFSZ), "");
+  ASSERT_EQ(names(), 3);
+
+  remove_unfinished(path());
+  EXPECT_EQ(names(), 2);
+  EXPECT_EQ(read(), "old");
+  EXPECT_TRUE(fs::exists(path() + ".backup"));
 }
 
 TEST_F(NewFile, SaysWhyItCannotBeWritten) {
