@@ -18,7 +18,7 @@ import unittest
 import wire
 from callers import pings
 from exclusive import ask
-from process import START, Process, settles
+from process import FAULT_REPORT, START, Process, settles
 from server import BINARY, PLUGINS, SOAK, Server, command, configuration
 from swap import VERSIONS
 from versions import SWAPPED, key_pair
@@ -192,6 +192,7 @@ class Shortage(unittest.TestCase):
                 else:
                     self.assertEqual((server.wait(), bool(self.plan.failed())), (FAILED, True), f"{about}: {server.log}")
                     self.assertNotEqual(server.log, "", about)
+            self.assertNotRegex(server.log, FAULT_REPORT, about)
             if not self.plan.failed():
                 return self.assertGreater(number, 20)
 
