@@ -555,10 +555,12 @@ void StandIn::log(sy_log_level level, const std::string& line) const {
   if (log.enabled(level)) log.write(services_->plugin, level, clean(line).substr(0, kLogLineMax));
 }
 
-/// What the process prints is the plugin's, but the line of the crash box: it may follow a
-/// backtrace.
+/// What the process prints is the plugin's, but the lines of ../crash: they may follow
+/// more than the log takes of a plugin, as a backtrace.
 void StandIn::pass_on(const LogLine& line) const {
-  if (line.text.starts_with("switchyard: crashed ")) return log(SY_LOG_ERROR, line.text);
+  for (const auto* report : {"switchyard: crashed ", "switchyard: closed what was not open "}) {
+    if (line.text.starts_with(report)) return log(SY_LOG_ERROR, line.text);
+  }
   if (line.author == Author::Host) return log(line.level, line.text);
   const auto& host = services_->host;
   host.log(&host, line.level, {line.text.data(), line.text.size()});

@@ -369,7 +369,9 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
   if (instance->loops->adopt(instance->host, ends[0], &own) == SY_OK)
     own->api->close(own, SY_CLOSE_INTERNAL);
   close(ends[1]);
-#elif defined(CLOSES_TWICE)
+#elif defined(CLOSES_TWICE)  /* when it has printed more than the log takes */
+  for (char line[] = "0\n"; line[0] <= 'z'; ++line[0])
+    (void)!write(STDERR_FILENO, line, 2);
   const int own =
       fcntl(0, F_DUPFD, kAboveAllOthers + (int)instance->loops->current(instance->host));
   close(own);
