@@ -53,10 +53,12 @@ public:
     static_cast<void>(!::write(descriptor, text_, size_)); // nobody is left to tell
   }
 
-  /// To standard error, if that has room within `limit`: its reader may have stopped.
-  void say(std::chrono::milliseconds limit) const noexcept {
+  /// To standard error, if that has room within `limit`: its reader may have stopped. Else false.
+  bool say(std::chrono::milliseconds limit) const noexcept {
     pollfd room{STDERR_FILENO, POLLOUT, 0};
-    if (::poll(&room, 1, static_cast<int>(limit.count())) > 0) write_to(STDERR_FILENO);
+    if (::poll(&room, 1, static_cast<int>(limit.count())) <= 0) return false;
+    write_to(STDERR_FILENO);
+    return true;
   }
 
 private:

@@ -35,7 +35,7 @@ void tell(int descriptor) noexcept {
     line << *place;
   else
     line << " outside of every plugin, though one may have closed it before";
-  line.last_call().say({}); // a loop does not wait
+  if (!line.last_call().say({})) silent_until = until; // a loop does not wait for room
 }
 
 } // namespace

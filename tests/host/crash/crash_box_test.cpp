@@ -17,6 +17,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <err.h>
+#include <fcntl.h>
 #include <filesystem>
 #include <functional>
 #include <thread>
@@ -402,6 +403,19 @@ TEST_F(StrayClose, BlamesNoPluginThatIsOnlyLoaded) {
 TEST_F(StrayClose, IsNotToldAgainAtOnce) {
   const auto lines = said_of([] { return fails(kNotOpen) && fails(kNotOpen + 1); });
   EXPECT_THAT(lines, AllOf(HasSubstr("descriptor=900"), Not(HasSubstr("descriptor=901"))));
+}
+
+TEST_F(StrayClose, IsToldNextTimeWhenStandardErrorHadNoRoom) {
+  const auto lines = said_of([] {
+    const int heard = ::dup(STDERR_FILENO);
+    int unread[2];
+    if (::pipe2(unread, O_NONBLOCK) != 0) return false;
+    while (::write(unread[1], "........", 8) > 0) {
+    }
+    return ::dup2(unread[1], STDERR_FILENO) >= 0 && fails(kNotOpen) &&
+           ::dup2(heard, STDERR_FILENO) >= 0 && fails(kNotOpen + 1);
+  });
+  EXPECT_THAT(lines, HasSubstr("descriptor=901"));
 }
 
 TEST_F(StrayClose, IsNeitherASoundOneNorOneOfNothing) {
