@@ -34,7 +34,9 @@ void tell(int descriptor) noexcept {
   if (const auto place = place_of_caller())
     line << *place;
   else
-    line << " outside of every plugin, though one may have closed it before";
+    line << " outside of every plugin";
+  line << "; a plugin that closes twice can cut connections of others, and need not be named here: "
+          "try each with \"switchyard plugin check\"";
   if (!line.last_call().say({})) silent_until = until; // a loop does not wait for room
 }
 
