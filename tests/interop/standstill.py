@@ -2,7 +2,7 @@
 """How long the machine itself stands still: how late a thread wakes that no other may keep waiting, on each processor.
 
 A hypervisor also stops one alone, and with it whoever runs there: no server could have saved that time. Gives its account as the
-clients of swap_clients.py do (grpc_load/main.cpp), a nap for a call. Without the right to real-time priority (sched(7)) it counts nothing.
+clients of swap_load.py do (grpc_load/main.cpp), a nap for a call. Without the right to real-time priority (sched(7)) it counts nothing.
 """
 
 import collections
