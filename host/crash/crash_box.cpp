@@ -79,10 +79,11 @@ void report(int signal, bool sent, const ucontext_t& context) noexcept {
 
 void handle(int signal, siginfo_t* info, void* context) {
   leave_faulting_search();
-  if (!reporting.exchange(true)) {
+  const auto ours = ::getpid() == process; // a child of vfork() has this very `reporting`
+  if (ours && !reporting.exchange(true)) {
     const auto sent = info->si_code <= 0 && info->si_pid != process;
-    if (::getpid() == process) report(signal, sent, *static_cast<const ucontext_t*>(context));
-  } else {
+    report(signal, sent, *static_cast<const ucontext_t*>(context));
+  } else if (ours) {
     // Another thread writes its report, which this one would end with the process.
     const timespec report_limit{1, 0};
     ::nanosleep(&report_limit, nullptr);

@@ -3,6 +3,8 @@
 #include <host/crash/boundary.hpp>
 #include <host/crash/loaded_code.hpp>
 
+#include <sys/syscall.h>
+
 #include <charconv>
 #include <chrono>
 #include <cstddef>
@@ -14,7 +16,8 @@
 
 namespace switchyard::host {
 
-/// Text put together without memory, for signal handlers; source: signal-safety(7).
+/// Text put together without memory, for signal handlers; source: signal-safety(7). It is written
+/// by bare system calls: at libc's, a thread that is being cancelled would unwind (pthreads(7)).
 class ReportLine {
 public:
   static constexpr std::size_t kSizeMax = 1024; ///< bytes; what goes beyond is left out
@@ -50,13 +53,14 @@ public:
   }
 
   void write_to(int descriptor) const noexcept {
-    static_cast<void>(!::write(descriptor, text_, size_)); // nobody is left to tell
+    ::syscall(SYS_write, descriptor, text_, size_); // nobody is left to tell
   }
 
   /// To standard error, if that has room within `limit`: its reader may have stopped. Else false.
   bool say(std::chrono::milliseconds limit) const noexcept {
     pollfd room{STDERR_FILENO, POLLOUT, 0};
-    if (::poll(&room, 1, static_cast<int>(limit.count())) <= 0) return false;
+    timespec left{limit.count() / 1000, limit.count() % 1000 * 1'000'000};
+    if (::syscall(SYS_ppoll, &room, 1, &left, nullptr, 0) <= 0) return false;
     write_to(STDERR_FILENO);
     return true;
   }

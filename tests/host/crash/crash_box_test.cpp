@@ -20,6 +20,7 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <functional>
+#include <pthread.h>
 #include <thread>
 #include <unistd.h>
 #include <unwind.h>
@@ -239,6 +240,30 @@ TEST_F(CrashBox, MakesACrashOfEveryWayToExitThatRunsHandlers) {
     };
     EXPECT_EQ(crash(while_serving), SIGABRT);
   }
+}
+
+// As a worker does whose memory was freed right after pthread_cancel().
+TEST_F(CrashBox, TellsOfAThreadThatIsBeingCancelled) {
+  const Code code;
+  const auto cancelled = [&] {
+    const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
+    ::pthread_cancel(::pthread_self());
+    code.read_null();
+  };
+  EXPECT_EQ(crash(cancelled), SIGSEGV);
+  EXPECT_THAT(said, HasSubstr(" in plugin netrpc generation 3 "));
+  EXPECT_EQ(read_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGSEGV, ""}));
+}
+
+TEST_F(CrashBox, OutlastsTheCrashOfAChildThatSharesItsMemory) {
+  const Code code;
+  const auto after_its_child = [&] {
+    const LoadedCode loaded{code.begin, Code::kSize, 0, "netrpc", 3, "abcd"};
+    if (::vfork() == 0) code.read_null(); // NOLINT: as a plugin might
+    code.read_null();
+  };
+  EXPECT_EQ(crash(after_its_child), SIGSEGV);
+  EXPECT_EQ(read_crash_record(file()), (CrashRecord{"netrpc", 3, "abcd", SIGSEGV, ""}));
 }
 
 TEST_F(CrashBox, BlamesNobodyForWhatIsNobodys) {
