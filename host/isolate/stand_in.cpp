@@ -515,6 +515,7 @@ void StandIn::stop(Clock::time_point until) {
   }
   if (process_.running()) {
     process_.see_out(until);
+    shown_.begin_anew(); // one that is given up keeps its services, and its gauges with them
     const std::lock_guard lock{mutex_};
     standing_.process = 0;
     standing_.serves = false;

@@ -68,7 +68,7 @@ file(CONFIGURE OUTPUT ${swapped}/rehearsed_user.json CONTENT "${rehearsed}" @ONL
 switchyard_versions(rehearsed_user swapped ${swapped}/rehearsed_user.json hang_in_serve not_rehearsed)
 target_compile_definitions(rehearsed_user_not_rehearsed PRIVATE CRASH_IN_INIT _GNU_SOURCE)
 # Those whose protocol only a listener leads to.
-foreach(version named untagged)
+foreach(version named untagged is_gauged)
   string(JSON manifest SET "${manifest}" protocols 0 "{\"name\": \"test.${version}\"}")
   file(CONFIGURE OUTPUT ${swapped}/${version}.json CONTENT "${manifest}" @ONLY)
   switchyard_versions(swapped swapped ${swapped}/${version}.json ${version})

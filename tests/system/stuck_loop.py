@@ -106,15 +106,16 @@ class StuckLoop(Swap):
         self.assertEqual(session.read().kind, wire.GO_AWAY)
         self.server.wait_for_line(r"plugin.netrpc: retained reason=.a loop does not return from it")
 
-    def test_an_isolated_generation_that_is_given_up_for_it_ends(self):
-        plugins = {"echo": {"library": "echo.so", "isolation": "process"}, "swapped": {"library": version(self.swapped)}}
+    def test_an_isolated_generation_that_is_given_up_for_it_ends_and_leaves_its_gauges(self):
+        plugins = {"apart": {"library": version("swapped_is_gauged"), "isolation": "process"}, "swapped": {"library": version(self.swapped)}}
         self.start(loops=2, plugins=plugins, swap={"window": "1h", "health_interval": "1h"})
-        command("plugin", "swap", "echo", "--socket", self.server.socket)
+        command("plugin", "swap", "apart", "--socket", self.server.socket)
         self.block_first_loop()
-        command("plugin", "rollback", "echo", "--socket", self.server.socket)
-        given_up = lambda: self.plugin(self.server, "echo")["generations"][-1]
+        command("plugin", "rollback", "apart", "--socket", self.server.socket)
+        given_up = lambda: self.plugin(self.server, "apart")["generations"][-1]
         self.assertEqual(given_up()["state"], "retained")
         self.assertTrue(settles(lambda: given_up()["process"] == {"pid": 0, "restarts": 0, "last_end": ""}), given_up())
+        self.assertEqual(self.server.metrics()["switchyard_apart_alive"], 1)
 
     def test_a_trial_for_which_no_loop_is_left_is_not_held_against_the_new_version(self):
         self.start(loops=1)

@@ -160,6 +160,12 @@ static sy_status init(const sy_host* host, sy_string config, sy_instance** made,
   if (metrics->gauge(host, name, name, &sum) != SY_OK) return SY_INVALID;
   metrics->add(sum, 1e308);
   metrics->add(sum, 1e308);
+#elif defined(IS_GAUGED)
+  const sy_metrics* const metrics = host->service(host, SY_METRICS);
+  const sy_string name = {"alive", 5};
+  sy_metric* alive = NULL;
+  if (metrics->gauge(host, name, name, &alive) != SY_OK) return SY_INVALID;
+  metrics->add(alive, 1);
 #elif defined(COUNTS_MUCH)
   metrics = host->service(host, SY_METRICS);
   for (int at = 0; at < kCounters; ++at) {
