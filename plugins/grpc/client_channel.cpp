@@ -77,7 +77,7 @@ ClientChannel::ClientChannel(
       max_receive_{options.max_receive == 0 ? kReceiveDefault : options.max_receive},
       max_send_{
           options.max_send == 0 ? std::numeric_limits<std::uint64_t>::max() : options.max_send},
-      keepalive_{static_cast<nanoseconds::rep>(options.keepalive)},
+      keepalive_{std::min<std::uint64_t>(options.keepalive, kTimeoutMax.count())},
       random_{std::random_device{}()} {
   dial_.struct_size = sizeof dial_;
   dial_.address = to_c(address_);
@@ -239,20 +239,22 @@ void ClientChannel::look() {
 /// Neither its deadline nor a cancel ends a call that gRPC has begun to write to such a link.
 void ClientChannel::end_stuck() {
   links_.remove_if([&](Link& link) {
-    if (link.pump->outward.rest == nullptr || now() - link.took < patience()) return false;
+    if (link.pump->outward.rest == nullptr || !lose_patience(link)) return false;
     give_up(link);
     sy_pump_stop(link.pump, SY_CLOSE_TIMED_OUT);
     return true;
   });
 }
 
-/// With a link that takes nothing. Who has a channel of a replaced provider cannot close it, only
-/// cancel its calls.
-nanoseconds ClientChannel::patience() {
+/// Whether `link` has taken nothing for too long; then no further call goes there. Who has a
+/// channel of a replaced provider cannot close it, only cancel its calls.
+bool ClientChannel::lose_patience(const Link& link) {
   const std::lock_guard lock{mutex_};
   const auto cancelled = [](const auto& call) { return call.first->cancelled(); };
   const auto unwanted = closed_ || (!calls_.empty() && std::ranges::all_of(calls_, cancelled));
-  return unwanted ? kLookInterval : kWriteTimeout;
+  if (now() - link.took < (unwanted ? kLookInterval : kWriteTimeout)) return false;
+  if (connection_ == link.connection) connection_.reset(); // before one begins that is wanted
+  return true;
 }
 
 /// Ends calls that wait and have no time left, or nobody who wants them. True when some still wait.

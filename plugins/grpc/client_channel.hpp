@@ -128,7 +128,7 @@ private:
   static void looked_for(void* self);
   void look();
   void end_stuck();
-  [[nodiscard]] std::chrono::nanoseconds patience();
+  [[nodiscard]] bool lose_patience(const Link& link);
   [[nodiscard]] bool end_waiting(std::chrono::nanoseconds now);
   void dial();
   static void dialled(void* dialling, sy_status status, sy_connection* wire, const sy_error* error);
