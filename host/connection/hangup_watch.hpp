@@ -4,7 +4,6 @@
 #include <host/limit/connection_limit.hpp>
 #include <host/loop/loop.hpp>
 
-#include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 
 #include <chrono>
@@ -48,8 +47,6 @@ public:
 
 private:
   using Descriptor = boost::asio::posix::basic_stream_descriptor<Loop::Executor>;
-  using Timer = boost::asio::
-      basic_waitable_timer<Loop::Clock, boost::asio::wait_traits<Loop::Clock>, Loop::Executor>;
 
   /// False when it was not watched.
   bool forget(std::uint64_t id);
@@ -61,7 +58,7 @@ private:
   ConnectionOwner& owner_;
   const int set_;
   Descriptor reactor_; ///< holds the set while it is waited for: what it tells wakes the loop then
-  Timer rest_;
+  Loop::Timer rest_;
   bool watching_ = false; ///< waits, or rests
 
   struct Held {

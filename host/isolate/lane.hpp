@@ -7,7 +7,6 @@
 #include <host/isolate/channel.hpp>
 #include <host/isolate/message.hpp>
 
-#include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 
 #include <chrono>
@@ -75,8 +74,6 @@ public:
 
 private:
   using Descriptor = boost::asio::posix::basic_stream_descriptor<Loop::Executor>;
-  using Timer = boost::asio::
-      basic_waitable_timer<Loop::Clock, boost::asio::wait_traits<Loop::Clock>, Loop::Executor>;
 
   struct Waiting {
     Connection* connection;
@@ -122,8 +119,8 @@ private:
   bool pushing_ = false;                 ///< a wait until it takes more is under way
   std::deque<Waiting> waiting_;
   std::deque<Waiting> sent_; ///< and not taken yet: were the process to end now, they would wait
-  Timer patience_over_;
-  Timer look_;
+  Loop::Timer patience_over_;
+  Loop::Timer look_;
   bool watching_ = false;                                          ///< whether `sent_` moves
   bool moved_ = false;                                             ///< since the last look
   std::unordered_map<std::uint64_t, Connection::Holdings> passed_; ///< by id

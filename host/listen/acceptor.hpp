@@ -2,7 +2,6 @@
 
 #include <host/loop/loop.hpp>
 
-#include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <boost/system/result.hpp>
@@ -71,8 +70,6 @@ public:
 
 private:
   using Descriptor = boost::asio::posix::basic_stream_descriptor<Loop::Executor>;
-  using Timer = boost::asio::
-      basic_waitable_timer<Loop::Clock, boost::asio::wait_traits<Loop::Clock>, Loop::Executor>;
 
   enum class Queued : std::uint8_t { Ours, Shared };
 
@@ -96,7 +93,7 @@ private:
   boost::asio::ip::tcp::endpoint local_endpoint_;
   const std::uint64_t descriptors_ = descriptors();
   int spare_ = -1; // given up for a moment to accept, and close, one connection too many
-  Timer pause_;
+  Loop::Timer pause_;
   std::atomic<std::uint64_t> accepted_{0};
   OnAccept on_accept_;
   OnShortage on_shortage_;

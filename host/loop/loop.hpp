@@ -3,6 +3,7 @@
 #include <host/loop/rush_policy.hpp>
 #include <host/loop/spin_policy.hpp>
 
+#include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/io_context.hpp>
 
 #include <chrono>
@@ -17,6 +18,7 @@ class Loop {
 public:
   using Executor = boost::asio::io_context::executor_type;
   using Clock = std::chrono::steady_clock;
+  using Timer = boost::asio::basic_waitable_timer<Clock, boost::asio::wait_traits<Clock>, Executor>;
 
   /// `spin`: how long the thread polls after its last work before it sleeps. Polling answers a peer
   /// that sends one request at a time sooner; an idle loop sleeps.

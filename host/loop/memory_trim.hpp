@@ -3,8 +3,6 @@
 #include <host/loop/loop.hpp>
 #include <host/loop/trim_policy.hpp>
 
-#include <boost/asio/basic_waitable_timer.hpp>
-
 #include <cstddef>
 
 namespace switchyard::host {
@@ -30,13 +28,10 @@ public:
   [[nodiscard]] std::size_t open() const noexcept { return policy_.open(); }
 
 private:
-  using Timer = boost::asio::
-      basic_waitable_timer<Loop::Clock, boost::asio::wait_traits<Loop::Clock>, Loop::Executor>;
-
   void arm();
 
   TrimPolicy policy_;
-  Timer timer_;
+  Loop::Timer timer_;
   std::size_t touched_ = 0; ///< bytes, by the loop's thread until the last trim
   bool armed_ = false;
 };

@@ -9,7 +9,6 @@
 #include <proto/sniff/tag.hpp>
 
 #include <boost/asio/as_tuple.hpp>
-#include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
@@ -31,8 +30,6 @@ namespace switchyard::host {
 namespace net = boost::asio;
 
 namespace {
-
-using Timer = net::basic_waitable_timer<Loop::Clock, net::wait_traits<Loop::Clock>, Loop::Executor>;
 
 bool offers_alpn(sy_dial_tls tls) {
   return tls == SY_DIAL_ALPN || tls == SY_DIAL_OFFER;
@@ -95,7 +92,7 @@ struct Dial : std::enable_shared_from_this<Dial> {
   const std::string trust_roots;
 
   /// The attempt that begins ends then, and not the dial.
-  void limit_attempt(Timer::time_point until) {
+  void limit_attempt(Loop::Clock::time_point until) {
     attempt.expires_at(until);
     attempt.async_wait([dial = shared_from_this()](boost::system::error_code cancelled) {
       const bool over = dial->attempt.expiry() <= Loop::Clock::now(); // and not the next one begun
@@ -103,9 +100,9 @@ struct Dial : std::enable_shared_from_this<Dial> {
     });
   }
 
-  Timer timer;      // for all of it
-  Timer attempt;    // for one address
-  Timer lookup_end; // never fires: its wait ends when the lookup has
+  Loop::Timer timer;      // for all of it
+  Loop::Timer attempt;    // for one address
+  Loop::Timer lookup_end; // never fires: its wait ends when the lookup has
   std::uint64_t lookup = 0;
   std::optional<Resolver::Found> found;
   sy_status given_up = SY_OK; // or how it is to end
@@ -129,7 +126,7 @@ bool is_its_own_peer(int socket) {
 
 /// One attempt to connect, which ends at `until`; on SY_OK `dial.connection` is there.
 net::awaitable<sy_status>
-connect(Dial& dial, const net::ip::tcp::endpoint& endpoint, Timer::time_point until) {
+connect(Dial& dial, const net::ip::tcp::endpoint& endpoint, Loop::Clock::time_point until) {
   if (dial.given_up != SY_OK) co_return dial.fail(SY_TIMED_OUT, "no answer from " + dial.address);
   const int socket =
       ::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -148,7 +145,7 @@ connect(Dial& dial, const net::ip::tcp::endpoint& endpoint, Timer::time_point un
     dial.connection = &connection;
     dial.limit_attempt(until);
     const auto status = co_await async_ready(connection, Direction::Write, net::use_awaitable);
-    dial.attempt.expires_at(Timer::time_point::max());
+    dial.attempt.expires_at(Loop::Clock::time_point::max());
     socklen_t size = sizeof error;
     if (status == SY_OK) ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
     if (status == SY_OK && error == 0) {
@@ -194,7 +191,7 @@ net::awaitable<sy_status> resolve_and_connect(Dial& dial) {
   const auto host = dial.address.substr(0, colon);
   const auto port = dial.address.substr(colon + 1);
   if (dial.given_up != SY_OK) co_return dial.given_up;
-  dial.lookup_end.expires_at(Timer::time_point::max());
+  dial.lookup_end.expires_at(Loop::Clock::time_point::max());
   dial.lookup = dial.loop.resolver.start(host, port, [&dial](Resolver::Found found) {
     dial.found = std::move(found);
     dial.lookup_end.cancel();

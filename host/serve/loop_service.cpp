@@ -19,12 +19,7 @@
 /// A timer of a plugin. Owned by its wait, which the reactor drops only after it has fired or was
 /// cancelled; `fire` is null once it must not fire.
 struct sy_timer {
-  using Timer = boost::asio::basic_waitable_timer<
-      switchyard::host::Loop::Clock,
-      boost::asio::wait_traits<switchyard::host::Loop::Clock>,
-      switchyard::host::Loop::Executor>;
-
-  Timer timer;
+  switchyard::host::Loop::Timer timer;
   sy_callback fire;
   void* context;
   switchyard::host::InstanceServices& owner; // outlives it: an unload waits for its timers
@@ -63,7 +58,7 @@ sy_status start_timer(
   if (loop == nullptr) return SY_INVALID;
   if (owner.phase == ServicePhase::Stopped) return SY_CANCELLED;
   auto made =
-      std::make_unique<sy_timer>(sy_timer{sy_timer::Timer{loop->executor()}, fire, context, owner});
+      std::make_unique<sy_timer>(sy_timer{Loop::Timer{loop->executor()}, fire, context, owner});
   owner.timers.fetch_add(1, std::memory_order_relaxed);
   *timer = made.get();
   made->timer.expires_at(Loop::Clock::time_point{std::chrono::nanoseconds{

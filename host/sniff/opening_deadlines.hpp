@@ -3,8 +3,6 @@
 #include <host/connection/connection.hpp>
 #include <host/loop/loop.hpp>
 
-#include <boost/asio/basic_waitable_timer.hpp>
-
 #include <chrono>
 
 namespace switchyard::host {
@@ -39,13 +37,10 @@ public:
   }
 
 private:
-  using Timer = boost::asio::
-      basic_waitable_timer<Loop::Clock, boost::asio::wait_traits<Loop::Clock>, Loop::Executor>;
-
   void arm();
 
   std::chrono::milliseconds limit_;
-  Timer timer_;
+  Loop::Timer timer_;
   bool armed_ = false;
   bool ending_ = false;
   Connection::Opening opening_;

@@ -38,9 +38,7 @@ TEST(MemoryTrim, GivesBackWhatLiesBetweenMemoryInUse) {
   constexpr std::size_t kSize = 16'000;
   Loop loop{0, 0us};
   MemoryTrim memory{loop};
-  boost::asio::
-      basic_waitable_timer<Loop::Clock, boost::asio::wait_traits<Loop::Clock>, Loop::Executor>
-          later{loop.executor()};
+  Loop::Timer later{loop.executor()};
   std::vector<std::vector<char>> pieces(2 * kPieces);
   std::size_t before = 0;
   std::promise<std::size_t> after;
