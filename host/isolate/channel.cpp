@@ -5,6 +5,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <poll.h>
 #include <utility>
 
 namespace switchyard::host {
@@ -44,8 +45,19 @@ Channel::Sent Channel::send(const Message& message, int descriptor) const {
   for (;;) {
     if (::sendmsg(socket_.get(), &header, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0) return Sent::Whole;
     if (errno == EINTR) continue;
-    const auto passes = errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM;
-    return passes ? Sent::Later : Sent::Never;
+    if (errno == ENOBUFS || errno == ENOMEM) return Sent::NoMemory;
+    return errno == EAGAIN ? Sent::Later : Sent::Never;
+  }
+}
+
+Channel::Sent Channel::send_by(
+    std::chrono::steady_clock::time_point until, const Message& message, int descriptor) const {
+  for (;;) {
+    const auto sent = send(message, descriptor);
+    if (sent == Sent::Whole || sent == Sent::Never || std::chrono::steady_clock::now() >= until)
+      return sent;
+    pollfd room{sent == Sent::Later ? socket_.get() : -1, POLLOUT, 0};
+    ::poll(&room, 1, static_cast<int>(kPause.count()));
   }
 }
 

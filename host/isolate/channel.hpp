@@ -3,7 +3,8 @@
 #include <host/isolate/message.hpp>
 #include <host/plugin/file_descriptor.hpp>
 
-#include <optional>
+#include <chrono>
+#include <cstdint>
 
 namespace switchyard::host {
 
@@ -20,14 +21,24 @@ public:
   /// Two that are connected and non-blocking; not open when there is no descriptor left.
   [[nodiscard]] static Pair pair();
 
+  /// Between two tries of what the kernel has refused for the moment.
+  static constexpr std::chrono::milliseconds kPause{10};
+
   enum class Sent : std::uint8_t {
     Whole,
-    Later, ///< nothing of it: the other side does not read, now
-    Never, ///< there is no other side any more, or the kernel refuses
+    Later,    ///< nothing of it: the other side does not read, now
+    NoMemory, ///< nothing of it; no event tells when the kernel has some again
+    Never,    ///< there is no other side any more, or the kernel refuses
   };
 
   /// Sends a message, and a duplicate of `descriptor` with it unless that is -1.
   [[nodiscard]] Sent send(const Message& message, int descriptor = -1) const;
+
+  /// The same, and waits for room and memory up to `until`.
+  [[nodiscard]] Sent send_by(
+      std::chrono::steady_clock::time_point until,
+      const Message& message,
+      int descriptor = -1) const;
 
   enum class Heard : std::uint8_t {
     Whole,

@@ -137,10 +137,7 @@ private:
   }
 
   void tell(const Message& said) {
-    while (control_.send(said) == Channel::Sent::Later) {
-      pollfd writable{control_.descriptor(), POLLOUT, 0};
-      ::poll(&writable, 1, -1);
-    }
+    static_cast<void>(control_.send_by(Clock::time_point::max(), said)); // else the host has gone
   }
 
   decltype(PluginLog::write) writer(Author author) {

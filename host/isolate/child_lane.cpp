@@ -24,7 +24,8 @@ bool is_passed(std::uint64_t id) noexcept {
 ChildLane::ChildLane(LoopStages& loop, FileDescriptor channel)
     : loop_{loop},
       channel_{std::move(channel)},
-      readable_{loop.loop.executor(), ::fcntl(channel_.descriptor(), F_DUPFD_CLOEXEC, 0)} {
+      readable_{loop.loop.executor(), ::fcntl(channel_.descriptor(), F_DUPFD_CLOEXEC, 0)},
+      pause_{loop.loop.executor()} {
   loop_.connections.number_behind(kNumbersHere);
   loop_.connections.on_end([this](std::uint64_t id, CloseReason reason) {
     if (is_passed(id)) tell(PassedEnded{id, reason});
@@ -105,17 +106,19 @@ void ChildLane::tell(const Message& message) {
 
 /// As much as the host takes; there are two for each connection at most.
 void ChildLane::push() {
+  const auto go_on = [this](boost::system::error_code error) {
+    if (error) return;
+    push();
+    take_for(kTurn);
+    wait();
+  };
   while (!untold_.empty()) {
     const auto sent = channel_.send(untold_.front());
     if (sent == Channel::Sent::Never) return untold_.clear();
-    if (sent == Channel::Sent::Later) {
-      readable_.async_wait(Descriptor::wait_write, [this](boost::system::error_code error) {
-        if (error) return;
-        push();
-        take_for(kTurn);
-        wait();
-      });
-      return;
+    if (sent == Channel::Sent::Later) return readable_.async_wait(Descriptor::wait_write, go_on);
+    if (sent == Channel::Sent::NoMemory) {
+      pause_.expires_after(Channel::kPause);
+      return pause_.async_wait(go_on);
     }
     untold_.pop_front();
   }

@@ -45,6 +45,7 @@ private:
   LoopStages& loop_;
   Channel channel_;
   Descriptor readable_; ///< the same socket, for the reactor
+  Loop::Timer pause_;
   bool waiting_ = false;
   bool takes_ = true;
   const ServedCode* code_ = nullptr;

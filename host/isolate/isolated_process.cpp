@@ -77,13 +77,9 @@ IsolatedProcess::start(const std::string& request, std::size_t loops, Clock::tim
 }
 
 bool IsolatedProcess::send(const Message& message, int descriptor, Clock::time_point until) {
-  for (;;) {
-    const auto sent = control_.send(message, descriptor);
-    if (sent == Channel::Sent::Never) closed_ = true;
-    if (sent != Channel::Sent::Later) return sent == Channel::Sent::Whole;
-    pollfd writable{control_.descriptor(), POLLOUT, 0};
-    if (::poll(&writable, 1, milliseconds_until(until)) <= 0) return false;
-  }
+  const auto sent = control_.send_by(until, message, descriptor);
+  if (sent == Channel::Sent::Never) closed_ = true;
+  return sent == Channel::Sent::Whole;
 }
 
 boost::system::result<Answer, std::string>

@@ -4,6 +4,7 @@
 
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <fcntl.h>
@@ -85,6 +86,7 @@ void Lane::open(Channel channel) {
   ++opened_;
   listen();
   send_waiting();
+  expire();
 }
 
 void Lane::cut(CloseReason reason) {
@@ -179,9 +181,9 @@ sy_status Lane::take(std::uint32_t protocol, Connection& connection) {
 void Lane::send_waiting() {
   while (channel_ && !waiting_.empty()) {
     const auto sent = send(waiting_.front());
-    // The process has gone, which is told elsewhere, or too many sockets are on their way
-    // (unix(7), ETOOMANYREFS): the next connection tries again.
-    if (sent == Channel::Sent::Never) return;
+    // The process has gone, which is told elsewhere, too many sockets are on their way (unix(7),
+    // ETOOMANYREFS), or memory is short: expire() tries again.
+    if (sent == Channel::Sent::Never || sent == Channel::Sent::NoMemory) return;
     if (sent == Channel::Sent::Later) {
       pushing_ = true;
       readable_->async_wait(
@@ -274,7 +276,8 @@ void Lane::when_carried(std::function<void()> done) {
   carried_out_ = std::move(done);
 }
 
-/// Gives up those that have waited for too long, and comes back for the next one.
+/// Gives up those that have waited for too long, and comes back for the next one: soon, if the
+/// kernel has refused to pass it.
 void Lane::expire() {
   if (pushing_) return; // the process is only slow; watch() tells when it is stuck
   while (!waiting_.empty() && waiting_.front().until <= Loop::Clock::now()) {
@@ -284,9 +287,13 @@ void Lane::expire() {
     if (!give_anew_(connection)) connection.close(CloseReason::Refused);
   }
   if (waiting_.empty()) return;
-  patience_over_.expires_at(waiting_.front().until);
+  const auto until = waiting_.front().until;
+  patience_over_.expires_at(
+      channel_ ? std::min(until, Loop::Clock::now() + Channel::kPause) : until);
   patience_over_.async_wait([self = shared_from_this()](boost::system::error_code cancelled) {
-    if (!cancelled) self->expire();
+    if (cancelled) return;
+    if (!self->pushing_) self->send_waiting();
+    self->expire();
   });
 }
 

@@ -1,16 +1,13 @@
+#include "failing_sendmsg.hpp"
+
 #include <host/isolate/channel.hpp>
 
 #include <gtest/gtest.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
 #include <array>
 #include <cerrno>
-#include <cstddef>
 #include <cstring>
 #include <fcntl.h>
 #include <string>
@@ -32,26 +29,14 @@ struct stat identity(int descriptor) {
   return found;
 }
 
-/// For the calling thread, until it ends (seccomp(2)).
-bool let_sendmsg_fail(unsigned error) {
-  sock_filter rules[] = {
-      {BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
-      {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_sendmsg},
-      {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | error},
-      {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}};
-  const sock_fprog program{std::size(rules), rules};
-  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-         ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
-}
-
-TEST(Channel, WantsToSendLaterWhatTheKernelHasNoMemoryFor) {
+TEST(Channel, TellsALackOfMemoryFromTheEndOfTheOtherSide) {
   const auto ends = Channel::pair();
   const auto send = [&ends](unsigned error, Sent expected) {
     ASSERT_TRUE(let_sendmsg_fail(error)) << std::strerror(errno);
     EXPECT_EQ(ends.ours.send(Drained{}), expected) << error;
   };
-  std::thread{send, ENOMEM, Sent::Later}.join();
-  std::thread{send, ENOBUFS, Sent::Later}.join();
+  std::thread{send, ENOMEM, Sent::NoMemory}.join();
+  std::thread{send, ENOBUFS, Sent::NoMemory}.join();
   std::thread{send, EPIPE, Sent::Never}.join();
 }
 

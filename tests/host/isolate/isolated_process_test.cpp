@@ -1,12 +1,16 @@
+#include "failing_sendmsg.hpp"
+
 #include <host/isolate/isolated_process.hpp>
 
 #include <gtest/gtest.h>
 #include <sys/wait.h>
 #include <tests/directories.hpp>
 
+#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <string>
+#include <thread>
 
 namespace switchyard::host {
 namespace {
@@ -52,6 +56,15 @@ TEST(IsolatedProcess, IsTakenToEndWhenACallFindsItsChannelClosed) {
   ASSERT_TRUE(answer.has_error());
   EXPECT_EQ(answer.error(), "");
   EXPECT_EQ(process.end(), "the end of its channel");
+}
+
+TEST(IsolatedProcess, IsNotWaitedForBeyondTheLimitWhileTheKernelLacksMemory) {
+  std::thread{[] {
+    ASSERT_TRUE(let_sendmsg_fail(ENOMEM));
+    IsolatedProcess process{tests::source("tests/host/isolate/closes_its_channel"), {}};
+    const auto said = process.start("", 1, IsolatedProcess::Clock::now());
+    EXPECT_EQ(said, "its process did not take its channels");
+  }}.join();
 }
 
 } // namespace

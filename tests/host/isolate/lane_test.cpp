@@ -1,4 +1,5 @@
 #include "../connection/loop_fixture.hpp"
+#include "failing_sendmsg.hpp"
 
 #include <host/isolate/lane.hpp>
 #include <host/services/instance_services.hpp>
@@ -6,9 +7,11 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <cerrno>
 #include <memory>
 #include <poll.h>
 #include <string>
+#include <thread>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -44,19 +47,20 @@ protected:
   }
 
   /// Gives the lane a connection; its other end.
-  FileDescriptor arrive(sy_status expected = SY_OK) {
+  FileDescriptor give(Lane& lane, sy_status expected) {
     SocketPair pair;
-    FileDescriptor client{pair.take(0)};
-    const auto status = on_lane([&](Lane& lane) {
-      auto& connection = **Connection::open(loop_.owner(), pair.take(1), {});
-      connection.route_to(take_place(instance_), "echo", 14);
-      connection.set_listener("server");
-      const auto taken = lane.take(0, connection);
-      if (taken != SY_OK) connection.close(CloseReason::Refused);
-      return taken;
-    });
-    EXPECT_EQ(status, expected);
-    return client;
+    auto& connection = **Connection::open(loop_.owner(), pair.take(1), {});
+    connection.route_to(take_place(instance_), "echo", 14);
+    connection.set_listener("server");
+    const auto taken = lane.take(0, connection);
+    if (taken != SY_OK) connection.close(CloseReason::Refused);
+    EXPECT_EQ(taken, expected);
+    return FileDescriptor{pair.take(0)};
+  }
+
+  /// The same on its loop.
+  FileDescriptor arrive(sy_status expected = SY_OK) {
+    return on_lane([&](Lane& lane) { return give(lane, expected); });
   }
 
   /// A process at the other end of the lane.
@@ -200,6 +204,25 @@ TEST_F(LaneTest, RefusesWhatHasWaitedForTooLong) {
   expect_end(client);
   EXPECT_EQ(loop_.run([this] { return loop_.closed(CloseReason::Refused); }), 1U);
   EXPECT_EQ(instance_.errors, 1U);
+}
+
+TEST_F(LaneTest, LetsNobodyWaitForEverWhileTheKernelLacksMemory) {
+  loop_.run([this] { lane_ = make_lane(0ms, 1h); });
+  const auto process = start_process();
+  ASSERT_TRUE(loop_.run([] { return let_sendmsg_fail(ENOMEM); }));
+  expect_end(arrive());
+}
+
+TEST_F(LaneTest, SendsUnaskedWhatTheKernelHadNoMemoryFor) {
+  const auto process = start_process();
+  FileDescriptor client;
+  on_lane([&](Lane& lane) { // the loop stands still meanwhile; only this thread fails
+    std::thread{[&] {
+      ASSERT_TRUE(let_sendmsg_fail(ENOMEM));
+      client = give(lane, SY_OK);
+    }}.join();
+  });
+  EXPECT_EQ(next(process).heard, Channel::Heard::Whole);
 }
 
 TEST_F(LaneTest, RefusesMoreThanCanWait) {
