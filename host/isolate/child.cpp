@@ -185,6 +185,7 @@ private:
       case Function::Start: return make("start()", [&] { return api_->start(instance_, &error); });
       case Function::Activate: return activate(error);
       case Function::Health: return health(error);
+      case Function::TakeLast: return take_last();
       case Function::Drain: return drain(call.deadline);
       case Function::AbortAll: return abort_all();
       case Function::Stop: return stop(error);
@@ -269,10 +270,18 @@ private:
     return make("health()", [&] { return api_->health(instance_, &error); });
   }
 
-  sy_status drain(std::uint64_t deadline) {
-    // Most of what this call may take: at the end of the server nobody else would serve them.
+  sy_status take_last() {
+    // Most of what drain() may take: at the end of the server nobody else would serve them.
     const auto share = config_->limits.control_timeout * 3 / 4;
     on_each_lane([share](ChildLane& lane) { lane.take_last(share); });
+    return SY_OK;
+  }
+
+  sy_status drain(std::uint64_t deadline) {
+    // The plugin hears of what the host has copied since: a loop that was polling then does so
+    // again behind the first of these, and has queued what it found by the second.
+    for (int turn = 0; turn < 2; ++turn)
+      on_each_lane([](ChildLane&) {});
     instance_services_.draining = true;
     instance_services_.cancel_dials();
     return make("drain()", [&] {

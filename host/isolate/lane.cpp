@@ -53,6 +53,18 @@ void forgo_goodbye(const sy_pump& pump) {
   static_cast<Connection*>(pump.outward.to)->tls()->forgo_goodbye();
 }
 
+/// Copies the beginning of what has come, now: the pump does so in a later turn, which may be after
+/// the plugin's drain. That finds the end of `wire`, or its failure, again.
+void copy_first(Connection& wire, Connection& inner) {
+  std::array<char, 2048> first; // NOLINT: as much as the smallest buffer of a socket takes at once
+  std::size_t got = 0;
+  if (wire.try_read(first.data(), first.size(), got) != SY_OK || got == 0) return;
+  const sy_bytes slice{first.data(), got};
+  std::size_t sent = 0;
+  if (inner.try_write(&slice, 1, sent) != SY_OK || sent != got)
+    static_cast<void>(inner.shutdown_write()); // nothing is to follow a gap
+}
+
 } // namespace
 
 Lane::Lane(
@@ -231,6 +243,7 @@ void Lane::carry(Waiting sent) {
   const auto inner = Connection::open(owner_, std::move(sent.inner).release(), {}, uncounted);
   if (!inner) return sent.connection->close(CloseReason::AtCapacity);
   (*inner)->set_within_process(); // as if: the other end is not far
+  copy_first(*sent.connection, **inner);
   auto carried = std::make_unique<Carried>(Carried{
       *this, sent.passed.id, nullptr, std::move(sent.theirs), sent.connection->release_slot()});
   const auto done = [](void* context) {

@@ -204,7 +204,8 @@ std::string_view to_string(Function function) noexcept {
       "health()",
       "drain()",
       "abort_all()",
-      "stop() or destroy()"};
+      "stop() or destroy()",
+      "drain()"};
   return kNames[static_cast<std::size_t>(function)];
 }
 

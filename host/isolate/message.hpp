@@ -21,8 +21,18 @@ inline constexpr std::size_t kMessageMax = 32'768;
 /// What a text in one can have; of a longer one the beginning is sent.
 inline constexpr std::size_t kTextMax = 5'000;
 
-/// The calls of a plugin that are made in its process.
-enum class Function : std::uint8_t { Init, Start, Activate, Health, Drain, AbortAll, Stop, Count };
+/// The calls of a plugin that are made in its process; and TakeLast, which comes before Drain.
+enum class Function : std::uint8_t {
+  Init,
+  Start,
+  Activate,
+  Health,
+  Drain,
+  AbortAll,
+  Stop,
+  TakeLast,
+  Count
+};
 
 /// "init()", as sentences have it.
 [[nodiscard]] std::string_view to_string(Function function) noexcept;

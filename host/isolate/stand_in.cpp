@@ -104,6 +104,7 @@ private:
   void fulfil(Wish& wish);
   [[nodiscard]] Answer carry_out(const Call& call, Clock::time_point until);
   [[nodiscard]] Answer begin(Clock::time_point until);
+  [[nodiscard]] Answer begin_drain(const Call& call, Clock::time_point until);
   [[nodiscard]] Answer exchange(const Call& call, Clock::time_point until);
   void wait(std::optional<Clock::time_point> until);
   void wind_up(Clock::time_point end_at);
@@ -134,6 +135,12 @@ private:
           lane.reset();
           services->ended(services->posts);
         });
+  }
+
+  /// Until all such tasks have run.
+  void wait_for_lanes(Clock::time_point until) const {
+    std::unique_lock lock{services_->shared.ends.mutex};
+    services_->shared.ends.wait_until(lock, until, [&] { return services_->posts == 0; });
   }
 
   const IsolationSurroundings around_; ///< a copy: one that is given up outlives who has made it
@@ -359,8 +366,7 @@ Answer StandIn::carry_out(const Call& call, Clock::time_point until) {
       drained();
       return {};
     }
-    drains_ = true;
-    break;
+    return begin_drain(call, until);
   default: break;
   }
   if (!process_.running()) {
@@ -370,7 +376,6 @@ Answer StandIn::carry_out(const Call& call, Clock::time_point until) {
   }
   auto answer = exchange(call, until);
   if (call.function == Function::Activate && answer.status == SY_OK) serve_now();
-  if (call.function == Function::Drain) on_each_lane([](Lane& lane) { lane.give_up_untaken(); });
   if (call.function == Function::AbortAll) on_each_lane([](Lane& lane) { lane.cut_carried(); });
   return answer;
 }
@@ -387,6 +392,17 @@ Answer StandIn::begin(Clock::time_point until) {
     standing_.process = process_.id();
   }
   return exchange({Function::Init}, until);
+}
+
+/// The clear bytes of a connection under TLS are copied once the process has said that it has it.
+/// Before that it would look idle to the plugin, and be closed with its request unread.
+Answer StandIn::begin_drain(const Call& call, Clock::time_point until) {
+  drains_ = true;
+  auto taken = exchange({Function::TakeLast}, until);
+  on_each_lane([](Lane& lane) { lane.give_up_untaken(); });
+  if (taken.status != SY_OK) return taken;
+  wait_for_lanes(Clock::now() + (until - Clock::now()) / 2); // one of them may be stuck
+  return exchange(call, until);
 }
 
 /// Has a call made by the process. One that does not answer is ended.
@@ -521,10 +537,7 @@ void StandIn::stop(Clock::time_point until) {
     standing_.serves = false;
   }
   on_each_lane([](Lane& lane) { lane.close(); });
-  {
-    std::unique_lock lock{services_->shared.ends.mutex};
-    services_->shared.ends.wait_until(lock, until, [&] { return services_->posts == 0; });
-  }
+  wait_for_lanes(until);
   drained();
 }
 

@@ -111,6 +111,24 @@ class Serving(unittest.TestCase):
                 self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
                 self.assertEqual((server.status()["connections"]["accepted"], plugin(server)["errors"]), (6, 0))
 
+    def test_what_has_come_under_tls_is_there_when_it_drains(self):
+        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
+            authority = Authority(pathlib.Path(scratch) / "ca")
+            certificate, key = authority.issue("server")
+            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
+            limits = PATIENT | {"control_timeout": "60s"}
+            with Server(tls=tls, plugins=ECHO, limits=limits, swap={"window": "0s"}) as server:
+                slow = process_of(server)
+                freeze(slow)
+                clients = [self.enterContext(wire.handshake(wire.dial(server.address), client_context(authority))) for _ in range(20)]
+                for client in clients:
+                    wire.send(client, bytes([STREAM]) + b"hello")
+                self.assertTrue(settles(lambda: plugin(server)["connections"] == len(clients)))
+                self.addCleanup(Process([BINARY, "plugin", "swap", "echo", "--socket", server.socket]).kill)
+                server.wait_for_line("serving .*generation=2")
+                os.kill(slow, signal.SIGCONT)
+                self.assertEqual([wire.read_to_end(client) for client in clients], [b"hello"] * len(clients))
+
     def test_a_certificate_with_too_many_names_is_not_held_against_the_plugin(self):
         with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
             authority = Authority(pathlib.Path(scratch) / "ca", names=SERVER_NAMES + "".join(f",DNS:{number}.{'x' * 40}.example" for number in range(120)))
