@@ -145,6 +145,14 @@ std::string warnings_text(const json::object& answer) {
   return text;
 }
 
+/// Where another version than the configured one is started, or that one has crashed.
+const char* mark_of(const json::object& plugin) {
+  const auto* const swapped = plugin.if_contains("swapped");
+  if (swapped == nullptr || !swapped->is_object()) return "";
+  if (swapped->get_object().contains("quarantined")) return " (quarantine)";
+  return swapped->get_object().contains("source") ? " (swapped)" : " (has crashed)";
+}
+
 } // namespace
 
 std::string status_text(const json::object& status) {
@@ -193,11 +201,7 @@ std::string plugins_text(const json::array& plugins) {
   for (const auto& value : plugins) {
     if (!value.is_object()) continue;
     const auto& plugin = value.get_object();
-    const auto* swapped = plugin.if_contains("swapped");
-    const auto quarantined =
-        swapped != nullptr && swapped->is_object() && swapped->get_object().contains("quarantined");
-    const auto mark = quarantined ? " (quarantine)" : swapped != nullptr ? " (swapped)" : "";
-    add(plugin, field(plugin, "name") + mark, field(plugin, "protocols"));
+    add(plugin, field(plugin, "name") + mark_of(plugin), field(plugin, "protocols"));
     const auto& generations = list(plugin, "generations"); // the serving one first
     for (std::size_t i = 1; i < generations.size(); ++i) {
       if (generations[i].is_object()) add(generations[i].get_object(), {}, {});

@@ -696,9 +696,10 @@ class Crashes(VersionCase):
         good = self.plugin()["sha256"]
         self.install(self.bad, self.good.name)
         self.swap()
-        for _ in range(2):
+        for mark in "has crashed", "quarantine":
             self.assertEqual(self.crash(process), -signal.SIGILL)
             process = self.start()
+            self.assertIn(f"swapped ({mark})", self.ask("status"))
         self.assertEqual(self.plugin()["sha256"], good)
         kept = self.ask("reload", "--keep")
         self.assertIn("keeps the version that a quarantine has brought", kept)
