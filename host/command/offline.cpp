@@ -3,14 +3,19 @@
 #include "report.hpp"
 
 #include <host/check/scratch.hpp>
+#include <host/control/client.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/file/trusted_user.hpp>
+#include <host/json/member.hpp>
 #include <host/plugin/plugin_set.hpp>
 #include <host/plugin/staging.hpp>
 #include <host/swap/swap_records.hpp>
 
 #include <boost/json/object.hpp>
 
+#include <algorithm>
+#include <functional>
+#include <iterator>
 #include <string>
 #include <unistd.h>
 #include <utility>
@@ -27,6 +32,14 @@ std::string why(const std::string& name, const std::vector<std::string>& sentenc
     all += (all.empty() ? "" : "; ") + sentence.substr(prefix.size());
   }
   return all;
+}
+
+/// The sha256 of what serves as `plugin` in the server of `host`; empty when none says.
+std::string serving(const HostConfig& host, const std::string& plugin) {
+  const auto answer = ask(control_socket(host), {{"command", "plugin.why"}, {"name", plugin}});
+  const auto* const said = answer ? answer->if_contains("plugin") : nullptr;
+  return said != nullptr && said->is_object() ? std::string{text(said->get_object(), "sha256")}
+                                              : "";
 }
 
 } // namespace
@@ -60,7 +73,8 @@ Forecast forecast(const Config& config) {
   const auto crash = read_crash_record(data_dir + "/crash");
   const auto counted = crash ? records->crashed(*crash) : std::nullopt;
   auto started = config;
-  auto warnings = records->overlay(started);
+  auto warnings = records->suppose_committed(std::bind_front(serving, config.host));
+  std::ranges::move(records->overlay(started), std::back_inserter(warnings));
   if (counted) warnings.insert(warnings.begin(), *counted);
   if (auto back = records->steps_back(started); !back.empty())
     return {std::move(back), std::move(warnings)};

@@ -18,7 +18,8 @@ struct Forecast {
 };
 
 /// Tries the plugins that the next start would take: those of `config`, or in their place what
-/// `plugin swap` has left in its data_dir. Changes nothing there.
+/// `plugin swap` has left in its data_dir. Changes nothing there; a server that runs is asked about
+/// a version on trial.
 [[nodiscard]] Forecast forecast(const Config& config);
 
 /// What can be said of the plugins of `config` while no server runs: name, library, the state "not

@@ -119,6 +119,18 @@ void SwapRecords::tidy() const {
   remove_unfinished(data_dir_ + "/swapped.json"); // those in kept/ go with the next save()
 }
 
+std::vector<std::string>
+SwapRecords::suppose_committed(const std::function<std::string(const std::string&)>& serving) {
+  std::vector<std::string> sentences;
+  for (auto& [plugin, record] : records_) {
+    if (!record.on_trial || serving(plugin) != record.on_trial->sha256) continue;
+    record = {.now = *record.on_trial, .before = in_use(record)};
+    sentences.push_back(
+        about(plugin, record.now) + " is in its rollback window, and judged as one that stays");
+  }
+  return sentences;
+}
+
 std::vector<std::string> SwapRecords::overlay(Config& config) {
   std::vector<std::string> sentences;
   for (const auto& plugin : config.plugins) {

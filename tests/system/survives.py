@@ -491,6 +491,16 @@ class Swapped(VersionCase):
         self.assertRegex(said, "but without what plugin swap has brought: plugin swapped: .* does not exist")
         self.start().stop()
 
+    def test_in_its_window_is_what_check_judges_unless_its_server_has_died(self):
+        self.window = "1h"
+        self.write()
+        process = self.start()
+        self.ask("plugin", "swap", "swapped", self.other)
+        said = command("check", "--config", self.file)
+        self.assertRegex(said, "is in its rollback window.*\n.* is started in the place of")
+        process.kill()
+        self.assertIn("has not come to the end of its trial, and is not started", command("check", "--config", self.file))
+
     def test_its_copy_cannot_be_made_the_configured_library(self):
         process = self.start()
         self.swap(self.other)
