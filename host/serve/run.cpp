@@ -152,6 +152,8 @@ public:
     for (const auto& plugin : server_.plugins().plugins()) {
       if (plugin->serving().state() == PluginState::Serving) records_->started(*plugin);
     }
+    for (const auto& sentence : records_->remove_others(config_))
+      log_->warn("{}", sentence);
     const SwapSurroundings plugins{
         context_,
         server_.config(),

@@ -86,6 +86,10 @@ public:
   /// A copy of what serves that no start would take, after a change of keys say, is made anew.
   void started(const Generations& plugin);
 
+  /// The server has started with `config`: plugins that it lacks are removed(). A sentence for each
+  /// version that stood in the place of a library.
+  [[nodiscard]] std::vector<std::string> remove_others(const Config& config);
+
   /// A process before this one has crashed. A sentence about what that leads to, if to anything.
   [[nodiscard]] std::optional<std::string> crashed(const CrashRecord& crash);
 

@@ -553,6 +553,21 @@ class Swapped(VersionCase):
         self.assertEqual(self.plugin()["sha256"], before)
         process.stop()
 
+    def test_and_by_a_start_without_its_plugin(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.swap(self.other)
+        process.stop()
+        self.file.write_text(configuration(self.directory))
+        process = self.start()
+        process.wait_for_line("plugin swapped: version 1.0.0 .* goes with its plugin")
+        process.stop()
+        self.assertEqual(list((self.directory / "data/kept").iterdir()), [])
+        self.write()
+        process = self.start()
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
     def test_is_said_to_stand_in_the_place_of_another_library(self):
         process = self.start()
         self.swap(self.other)
