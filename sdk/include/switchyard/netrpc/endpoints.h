@@ -17,7 +17,8 @@ typedef struct sy_netrpc_call_api {
   uint32_t struct_size;
   uint32_t reserved;
 
-  /* Answers with one msgpack object. `body` is copied. [any thread] */
+  /* Answers with one msgpack object. `body` is copied, and sent unchecked: anything else garbles
+   * the later answers on that stream too. [any thread] */
   void (*reply)(sy_netrpc_call* call, sy_bytes body);
 
   /* Answers with an error text; clients match on it word for word. Copied. [any thread] */
