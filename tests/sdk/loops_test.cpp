@@ -171,7 +171,9 @@ TEST(Metrics, AreAddedTo) {
   open.add(-1);
   EXPECT_EQ(fake.metric("calls_total"), 3);
   EXPECT_EQ(fake.metric("open"), 4);
-  EXPECT_THROW((Counter{host, "calls_total", "Again"}), Failure);
+  EXPECT_THAT(
+      [&] { Counter(host, "calls_total", "Again"); },
+      testing::ThrowsMessage<Failure>(testing::HasSubstr("has that name already")));
 }
 
 } // namespace

@@ -7,14 +7,28 @@
 
 namespace switchyard {
 
+namespace detail {
+
+inline Failure no_metric(std::string_view name, sy_status status) {
+  const char* const why =
+      status == SY_BUSY     ? "metrics are made in init(), not later"
+      : status == SY_EXISTS ? "this plugin or another one has that name already"
+      : status == SY_LIMIT  ? "a plugin has 1000 at most"
+                            : "a name has up to 100 letters, digits and _, only that of a counter "
+                              "ends in _total and has to, and a help has up to 500 bytes";
+  return Failure{status, "no metric " + std::string{name} + ": " + why};
+}
+
+} // namespace detail
+
 /// A number that only rises. Made in init(); its name ends in `_total`. Any thread.
 class Counter {
 public:
-  /// Throws Failure for a name that the host does not take.
+  /// Throws Failure when the host does not take it.
   Counter(const Host& host, std::string_view name, std::string_view help)
       : metrics_{&host.require<sy_metrics>()} {
     const auto status = metrics_->counter(host.get(), to_c(name), to_c(help), &metric_);
-    if (status != SY_OK) throw Failure{status, "no metric can be named " + std::string{name}};
+    if (status != SY_OK) throw detail::no_metric(name, status);
   }
 
   void add(double amount = 1) const noexcept { metrics_->add(metric_, amount); }
@@ -27,11 +41,11 @@ private:
 /// A number that rises and falls. Made in init(). Any thread.
 class Gauge {
 public:
-  /// Throws Failure for a name that the host does not take.
+  /// Throws Failure when the host does not take it.
   Gauge(const Host& host, std::string_view name, std::string_view help)
       : metrics_{&host.require<sy_metrics>()} {
     const auto status = metrics_->gauge(host.get(), to_c(name), to_c(help), &metric_);
-    if (status != SY_OK) throw Failure{status, "no metric can be named " + std::string{name}};
+    if (status != SY_OK) throw detail::no_metric(name, status);
   }
 
   /// `amount` may be negative.

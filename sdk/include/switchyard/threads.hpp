@@ -31,6 +31,8 @@ public:
 
     auto run = std::make_unique<Run>(Run{host, std::move(work)});
     const auto status = threads_->spawn(host_, to_c(name), &Run::run, run.get(), &thread_);
+    if (status == SY_LIMIT) throw Failure{status, "a plugin has 256 threads at most: join some"};
+    if (status == SY_CANCELLED) throw Failure{status, "no thread is started after stop()"};
     if (status != SY_OK)
       throw Failure{status, "the host could not start a thread (TasksMax, ulimit -u)"};
     static_cast<void>(run.release());
