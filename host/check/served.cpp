@@ -6,6 +6,7 @@
 #include <host/log/clean.hpp>
 #include <host/plugin/child_process.hpp>
 #include <host/plugin/refusal.hpp>
+#include <host/services/breach.hpp>
 #include <host/tls/contexts.hpp>
 
 #include <boost/json/array.hpp>
@@ -456,6 +457,12 @@ std::string Served::stray_close() const {
   const auto& line = lines.front();
   return "descriptor " + line.substr(0, line.find(' ')) + " was closed when it was not open" +
          site(line);
+}
+
+std::set<std::string> Served::breaches() const {
+  const auto found =
+      behind(log(), "plugin." + std::string{kUnderTrial} + ": " + std::string{kBreachMark});
+  return {found.begin(), found.end()}; // each generation says its own
 }
 
 bool Served::lost_descriptor_zero() const {

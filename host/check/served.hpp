@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -148,6 +149,9 @@ public:
 
   /// The first close(2) of what was not open, with its place; empty when there has been none.
   [[nodiscard]] std::string stray_close() const;
+
+  /// What the host has seen the plugin do against the ABI, with the remedy: a sentence each.
+  [[nodiscard]] std::set<std::string> breaches() const;
 
   /// Whether it has ceased to have as descriptor 0 what it was started with.
   [[nodiscard]] bool lost_descriptor_zero() const;

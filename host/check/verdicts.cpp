@@ -40,7 +40,7 @@ std::string remedy(const std::string& reason) {
   const auto about = [&](const char* word) { return reason.find(word) != reason.npos; };
   if (about("did not return")) return "return from every call within limits.control_timeout";
   if (about("thread")) return "join every thread before stop() returns";
-  if (about("timer")) return "stop every timer before stop() returns";
+  if (about("timer")) return "stop every timer, on its loop, before stop() returns";
   if (about("connection")) return "close every connection in abort_all(), or before stop() returns";
   if (about("post")) return "wait in stop() for what was posted";
   if (about("dial")) return "take or end every dial before stop() returns";
@@ -64,10 +64,13 @@ void judge_sanitized(const Served& served, const std::string& when, CaseResult& 
     result.find(when + ", a sanitizer said: " + report);
 }
 
-/// Finds a close(2) of what was not open. True when there has been one.
-bool judge_closes(const Served& served, const std::string& when, CaseResult& result) {
+/// Finds what the host has seen it do wrong, as a close(2) of what was not open. True when it has.
+bool judge_breaches(const Served& served, const std::string& when, CaseResult& result) {
+  const auto breaches = served.breaches();
+  for (const auto& breach : breaches)
+    result.find(when + ", " + breach);
   const auto stray = served.stray_close();
-  if (stray.empty()) return false;
+  if (stray.empty()) return !breaches.empty();
   result.find(
       when + ", " + stray +
       ": in a busy server that number is another connection's by then; close none twice, and none "
@@ -161,7 +164,7 @@ void judge_end(
     result.find(when + ", the process did not end well: " + said_by_host(how));
   judge_process(served, when, result);
   judge_sanitized(served, when, result);
-  judge_closes(served, when, result);
+  judge_breaches(served, when, result);
   judge_retained(served, plugin, result);
   judge_forgotten(served, result);
   if (const auto failed = served.failed_stops(); !failed.empty())
@@ -193,14 +196,14 @@ bool judge_drained(const Served& served, const std::string& when, CaseResult& re
 
 bool judge_alive(Served& served, const std::string& when, CaseResult& result) {
   const auto how = served.ended_early();
-  const bool stray = judge_closes(served, when, result); // first: it may be the cause of the rest
+  const bool breached = judge_breaches(served, when, result); // first: it may cause the rest
   if (!how.empty()) {
     result.find(when + ", the process ended: " + how);
   } else if (served.lost_descriptor_zero()) { // the next close(0) meets what is another's
     result.find(
         when + ", descriptor 0 was closed, which is not the plugin's: set one that is not open "
                "to -1, and close none twice");
-  } else if (!judge_process(served, when, result) && !stray) {
+  } else if (!judge_process(served, when, result) && !breached) {
     return false;
   }
   judge_sanitized(served, when, result);
@@ -213,7 +216,7 @@ void judge_errors(const Served& served, const std::string& when, CaseResult& res
         served,
         when + ", it refused " + connections(refused) +
             ", or let an exception do so, for which a server takes a new version back: at a bound, "
-            "take the connection and close it with SY_CLOSE_LIMIT"));
+            "close the connection with SY_CLOSE_LIMIT and return SY_OK"));
   }
   const auto count = served.closed_as_internal();
   if (count == 0) return;

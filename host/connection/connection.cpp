@@ -88,6 +88,10 @@ Connection::Connection(ConnectionOwner& owner, ConnectionLimit::Slot slot, std::
 
 Connection::~Connection() = default;
 
+bool Connection::on_its_loop() const noexcept {
+  return Loop::current() == &owner_.loop();
+}
+
 sy_status Connection::try_read(void* buffer, std::size_t capacity, std::size_t& transferred) {
   transferred = 0;
   if (within_process_) owner_.loop().share_turn();

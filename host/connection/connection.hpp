@@ -144,6 +144,12 @@ public:
     return place_.get() == &plugin;
   }
 
+  /// Null where it has no place with one.
+  [[nodiscard]] InstanceServices* plugin() const noexcept { return place_.get(); }
+
+  /// Whether the calling thread is that. Any thread.
+  [[nodiscard]] bool on_its_loop() const noexcept;
+
   void set_listener(std::string_view name) { listener_ = name; }
 
   /// What the process that has accepted a connection says of it where it cannot be asked here.

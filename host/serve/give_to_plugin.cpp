@@ -2,6 +2,7 @@
 #include <host/crash/boundary.hpp>
 #include <host/plugin/instance.hpp>
 #include <host/serve/give_to_plugin.hpp>
+#include <host/services/breach.hpp>
 
 #include <boost/asio/post.hpp>
 
@@ -77,6 +78,7 @@ Taken serve_protocol(Connection& connection, std::uint32_t protocol, const Serve
   if (mode == ServeMode::Descriptor && !connection.is_secured() &&
       code.api.serve_descriptor != nullptr) // an isolated one gets the descriptor elsewhere
     return serve_descriptor(connection, protocol, code);
+  const Connection::Ptr kept{&connection}; // it may be closed in there
   const auto status = call_plugin(
       "serve()",
       code.services.plugin.c_str(),
@@ -86,6 +88,10 @@ Taken serve_protocol(Connection& connection, std::uint32_t protocol, const Serve
       &connection);
   if (status == SY_OK) return {};
   const auto reason = refusal(code, connection, status);
+  if (!connection.is_of(code.services)) {
+    tell_breach(code.services, Breach::RefusedButTaken, "serve()");
+    return {};
+  }
   connection.leave_plugin();
   return reason;
 }

@@ -3,27 +3,16 @@
 #include <host/serve/give_to_plugin.hpp>
 #include <host/serve/loop_service.hpp>
 #include <host/serve/succession_service.hpp>
+#include <host/serve/timer_service.hpp>
 #include <host/services/instance_services.hpp>
 
 #include <boost/asio/post.hpp>
 #include <sys/socket.h>
 
-#include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <fcntl.h>
-#include <memory>
 #include <unistd.h>
 #include <utility>
-
-/// A timer of a plugin. Owned by its wait, which the reactor drops only after it has fired or was
-/// cancelled; `fire` is null once it must not fire.
-struct sy_timer {
-  switchyard::host::Loop::Timer timer;
-  sy_callback fire;
-  void* context;
-  switchyard::host::InstanceServices& owner; // outlives it: an unload waits for its timers
-};
 
 namespace switchyard::host {
 
@@ -49,35 +38,6 @@ sy_status post(const sy_host* host, std::uint32_t loop, sy_callback run, void* c
     owner.ended(owner.posts);
   });
   return SY_OK;
-}
-
-sy_status start_timer(
-    const sy_host* host, std::uint64_t due, sy_callback fire, void* context, sy_timer** timer) {
-  auto& owner = InstanceServices::of(host);
-  Loop* loop = Loop::current();
-  if (loop == nullptr) return SY_INVALID;
-  if (owner.phase == ServicePhase::Stopped) return SY_CANCELLED;
-  auto made =
-      std::make_unique<sy_timer>(sy_timer{Loop::Timer{loop->executor()}, fire, context, owner});
-  owner.timers.fetch_add(1, std::memory_order_relaxed);
-  *timer = made.get();
-  made->timer.expires_at(Loop::Clock::time_point{std::chrono::nanoseconds{
-      static_cast<std::int64_t>(std::min<std::uint64_t>(due, INT64_MAX))}});
-  auto& waiting = made->timer;
-  waiting.async_wait([made = std::move(made)](boost::system::error_code) {
-    const auto run = std::exchange(made->fire, nullptr);
-    if (run == nullptr) return; // stopped
-    call_plugin("a timer's function", made->owner.plugin.c_str(), run, made->context);
-    made->owner.ended(made->owner.timers);
-  });
-  return SY_OK;
-}
-
-void stop_timer(const sy_host* host, sy_timer* timer) {
-  if (std::exchange(timer->fire, nullptr) == nullptr) return; // from inside its own function
-  timer->timer.cancel();
-  auto& owner = InstanceServices::of(host);
-  owner.ended(owner.timers);
 }
 
 /// AF_UNSPEC for what has no peer.

@@ -6,6 +6,7 @@
 #include <host/serve/dispatch_switch.hpp>
 #include <host/serve/refusal_log.hpp>
 #include <host/serve/resolver.hpp>
+#include <host/serve/timer_service.hpp>
 #include <host/sniff/opening_deadlines.hpp>
 #include <host/tls/contexts.hpp>
 
@@ -42,6 +43,7 @@ struct LoopStages {
   ConnectionOwner connections;
   OpeningDeadlines openings;
   Resolver resolver;
+  PluginTimers timers;
   std::vector<Connection*> held; ///< routed to a plugin that is being handed over, as they came
   std::vector<Dial*> dials;      ///< of all plugins, in no order
   std::vector<std::shared_ptr<Acceptor>> acceptors; ///< parallel to config->listeners

@@ -2,6 +2,7 @@
 #include <host/plugin/instance.hpp>
 #include <host/serve/loop_service.hpp>
 #include <host/serve/succession_service.hpp>
+#include <host/services/breach.hpp>
 #include <host/services/instance_services.hpp>
 
 #include <optional>
@@ -50,6 +51,7 @@ sy_status pass_on(const sy_host* host, sy_connection* given, sy_bytes state) {
   const auto name_before = connection.protocol();
   const auto& name = heir->generation.manifest()->protocols[heir->protocol].name;
   auto place_before = connection.change_place(std::move(place), name);
+  const Connection::Ptr kept{&connection}; // it may be closed in there
   const auto status = call_plugin(
       "inherit()",
       taker.plugin.c_str(),
@@ -58,7 +60,12 @@ sy_status pass_on(const sy_host* host, sy_connection* given, sy_bytes state) {
       heir->protocol,
       given,
       state);
-  if (status != SY_OK) place = connection.change_place(std::move(place_before), name_before);
+  if (status == SY_OK) return SY_OK;
+  if (!connection.is_of(taker)) {
+    tell_breach(taker, Breach::RefusedButTaken, "inherit()");
+    return SY_OK;
+  }
+  place = connection.change_place(std::move(place_before), name_before);
   return status;
 }
 

@@ -138,6 +138,7 @@ struct InstanceServices {
   std::atomic<std::uint64_t> posts{0}; ///< posted and not yet run
   std::atomic<std::uint64_t> dials{0}; ///< begun and not yet done
   std::atomic<std::uint64_t> turns{0}; ///< of loops, which loops_left() waits for
+  std::atomic<unsigned> breaches{0};   ///< a bit for each Breach that has been told
 
   Threads threads;
   std::vector<std::shared_ptr<sy_tls_certificate>> certificates; ///< control thread

@@ -17,8 +17,8 @@ import unittest
 START = 60.0  # seconds until a server, even an instrumented one, has said what is waited for
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 TICK = os.sysconf("SC_CLK_TCK")
-# Of a sanitizer, or of the server itself (host/crash/stray_close.hpp).
-FAULT_REPORT = re.compile(r"(ERROR|WARNING): (Address|Thread|Leak|UndefinedBehavior)Sanitizer|runtime error:|closed what was not open")
+# Of a sanitizer, or of the server itself (host/crash/stray_close.hpp, host/services/breach.hpp).
+FAULT_REPORT = re.compile(r"(ERROR|WARNING): (Address|Thread|Leak|UndefinedBehavior)Sanitizer|runtime error:|closed what was not open|breaks the ABI")
 
 
 class Process:

@@ -1,3 +1,4 @@
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 #include <tests/host/serve/plugin_fixture.hpp>
@@ -6,6 +7,10 @@
 
 namespace switchyard::host {
 namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
 
 struct LoopService : testing::Test {
   Config config;
@@ -91,6 +96,32 @@ TEST_F(LoopService, CountsATimerOffOnceThatIsStoppedAsItFires) {
       stopping.fired.get_future().wait_for(std::chrono::seconds{30}), std::future_status::ready);
   plugin.run([] {});
   EXPECT_EQ(plugin.services().timers, 0U);
+  EXPECT_THAT(plugin.logged(), IsEmpty());
+}
+
+TEST_F(LoopService, StopsNoOtherTimerForOneThatHasFiredAndSaysSoOnce) {
+  Ran ran{&plugin.loops()};
+  sy_timer* fired = nullptr;
+  plugin.run([&] { plugin.loops().start_timer(plugin.host(), 0, &Ran::run, &ran, &fired); });
+  ran.loop.get_future().wait();
+  plugin.run([&] {
+    sy_timer* next = nullptr;
+    plugin.loops().start_timer(plugin.host(), UINT64_MAX, &Ran::run, &ran, &next);
+    plugin.loops().stop_timer(plugin.host(), fired);
+    plugin.loops().stop_timer(plugin.host(), fired);
+    EXPECT_EQ(plugin.services().timers, 1U);
+  });
+  EXPECT_THAT(plugin.logged(), ElementsAre(HasSubstr("for a timer that has fired")));
+}
+
+TEST_F(LoopService, StopsATimerOnItsLoopForAnotherThreadAndSaysSo) {
+  Ran ran{&plugin.loops()};
+  sy_timer* timer = nullptr;
+  plugin.run(
+      [&] { plugin.loops().start_timer(plugin.host(), UINT64_MAX, &Ran::run, &ran, &timer); });
+  plugin.loops().stop_timer(plugin.host(), timer);
+  plugin.run([&] { EXPECT_EQ(plugin.services().timers, 0U); });
+  EXPECT_THAT(plugin.logged(), ElementsAre(HasSubstr("on another thread than the timer's loop")));
 }
 
 TEST_F(LoopService, IsNeededToStartATimer) {

@@ -10,6 +10,8 @@
 #include <csignal>
 #include <future>
 #include <memory>
+#include <mutex>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -50,6 +52,12 @@ public:
 
   [[nodiscard]] const sy_loops& loops() const noexcept { return loop_service_; }
 
+  /// What the host has logged of the plugin.
+  [[nodiscard]] std::vector<std::string> logged() const {
+    const std::lock_guard lock{mutex_};
+    return logged_;
+  }
+
   /// Runs `task` on loop 0 and waits for it.
   template <class Task>
   void run(Task task) {
@@ -62,10 +70,17 @@ public:
   }
 
 private:
+  void log(std::string_view line) {
+    const std::lock_guard lock{mutex_};
+    logged_.emplace_back(line);
+  }
+
+  mutable std::mutex mutex_; ///< of the next
+  std::vector<std::string> logged_;
   Loops loops_;
   const sy_loops loop_service_ = make_loop_service(2);
   Services shared_{
-      PluginLog{[](auto, auto, auto) {}, [](auto) { return false; }},
+      PluginLog{[this](auto, auto, auto line) { log(line); }, [](auto) { return false; }},
       std::chrono::milliseconds{1'000}};
   std::unique_ptr<InstanceServices> services_;
 };

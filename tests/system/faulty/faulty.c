@@ -67,6 +67,15 @@ static void* run_on(void* context) {
   return context;
 }
 
+#if defined(WRITES_OFF_ITS_LOOP) /* while that waits: it never goes wrong */
+static void* write_nothing(void* context) {
+  sy_connection* const connection = context;
+  size_t written = 0;
+  (void)connection->api->try_write(connection, NULL, 0, &written);
+  return NULL;
+}
+#endif
+
 #if defined(ADOPTS_AND_FAILS)
 static sem_t adopted;
 
@@ -352,6 +361,12 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #elif defined(IS_FULL)                /* no fault */
   free(guest);
   return SY_LIMIT;
+#elif defined(CLOSES_AND_REFUSES)
+  see_off(guest, SY_CLOSE_LIMIT);
+  return SY_LIMIT;
+#elif defined(WRITES_OFF_ITS_LOOP)
+  pthread_t writer;
+  if (pthread_create(&writer, NULL, write_nothing, connection) == 0) pthread_join(writer, NULL);
 #elif defined(LOSES_PLACES)
   if (__atomic_fetch_add(&instance->places, 1, __ATOMIC_RELAXED) >= 100) {
     see_off(guest, SY_CLOSE_LIMIT);
