@@ -279,9 +279,10 @@ private:
 
   sy_status drain(std::uint64_t deadline) {
     // The plugin hears of what the host has copied since: a loop that was polling then does so
-    // again behind the first of these, and has queued what it found by the second.
-    for (int turn = 0; turn < 2; ++turn)
-      on_each_lane([](ChildLane&) {});
+    // again behind the first turn, and has queued what it found by the second. A busy one is not
+    // waited for.
+    const auto until = Clock::now() + config_->limits.control_timeout / 16;
+    static_cast<void>(instance_services_.loops_left(until) && instance_services_.loops_left(until));
     instance_services_.draining = true;
     instance_services_.cancel_dials();
     return make("drain()", [&] {
