@@ -13,9 +13,10 @@ inline Failure no_metric(std::string_view name, sy_status status) {
   const char* const why =
       status == SY_BUSY     ? "metrics are made in init(), not later"
       : status == SY_EXISTS ? "this plugin or another one has that name already"
-      : status == SY_LIMIT  ? "a plugin has 1000 at most"
-                            : "a name has up to 100 letters, digits and _, only that of a counter "
-                              "ends in _total and has to, and a help has up to 500 bytes";
+      : status == SY_LIMIT
+          ? "a plugin has 1000 at most"
+          : "a name is [a-zA-Z_][a-zA-Z0-9_]* of up to 100 bytes, and ends in _total "
+            "if and only if it is a counter's; a help has up to 500 bytes";
   return Failure{status, "no metric " + std::string{name} + ": " + why};
 }
 
