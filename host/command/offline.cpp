@@ -34,12 +34,18 @@ std::string why(const std::string& name, const std::vector<std::string>& sentenc
   return all;
 }
 
-/// The sha256 of what serves as `plugin` in the server of `host`; empty when none says.
-std::string serving(const HostConfig& host, const std::string& plugin) {
+/// The sha256 of the version of `plugin` that is in its window in the server of `host`; else empty.
+std::string in_window(const HostConfig& host, const std::string& plugin) {
   const auto answer = ask(control_socket(host), {{"command", "plugin.why"}, {"name", plugin}});
   const auto* const said = answer ? answer->if_contains("plugin") : nullptr;
-  return said != nullptr && said->is_object() ? std::string{text(said->get_object(), "sha256")}
-                                              : "";
+  if (said == nullptr || !said->is_object()) return {};
+  const auto* const all = said->get_object().if_contains("generations");
+  const auto is_warm = [](const boost::json::value& generation) {
+    return generation.is_object() && text(generation.get_object(), "state") == "warm";
+  };
+  const auto open =
+      all != nullptr && all->is_array() && std::ranges::any_of(all->get_array(), is_warm);
+  return open ? text(said->get_object(), "sha256") : "";
 }
 
 } // namespace
@@ -73,7 +79,7 @@ Forecast forecast(const Config& config) {
   const auto crash = read_crash_record(data_dir + "/crash");
   const auto counted = crash ? records->crashed(*crash) : std::nullopt;
   auto started = config;
-  auto warnings = records->suppose_committed(std::bind_front(serving, config.host));
+  auto warnings = records->suppose_committed(std::bind_front(in_window, config.host));
   std::ranges::move(records->overlay(started), std::back_inserter(warnings));
   if (counted) warnings.insert(warnings.begin(), *counted);
   if (auto back = records->steps_back(started); !back.empty())

@@ -120,10 +120,10 @@ void SwapRecords::tidy() const {
 }
 
 std::vector<std::string>
-SwapRecords::suppose_committed(const std::function<std::string(const std::string&)>& serving) {
+SwapRecords::suppose_committed(const std::function<std::string(const std::string&)>& in_window) {
   std::vector<std::string> sentences;
   for (auto& [plugin, record] : records_) {
-    if (!record.on_trial || serving(plugin) != record.on_trial->sha256) continue;
+    if (!record.on_trial || in_window(plugin) != record.on_trial->sha256) continue;
     record = {.now = *record.on_trial, .before = in_use(record)};
     sentences.push_back(
         about(plugin, record.now) + " is in its rollback window, and judged as one that stays");

@@ -51,11 +51,10 @@ public:
   /// From now on nothing is written: for who only wants to know what a start would do.
   void pretend() noexcept { pretends_ = true; }
 
-  /// Before overlay(), for who pretends: a version on trial that a running server has as `serving`
-  /// (its sha256; empty: not known) is in its window, which a stop ends in its favour. A sentence
-  /// for each.
+  /// Before overlay(), for who pretends: a stop of the server ends a window in favour of the
+  /// version that is `in_window` (its sha256; empty: none is known to be). A sentence for each.
   [[nodiscard]] std::vector<std::string>
-  suppose_committed(const std::function<std::string(const std::string& plugin)>& serving);
+  suppose_committed(const std::function<std::string(const std::string& plugin)>& in_window);
 
   /// Puts what was swapped in, or what was before a version that is quarantined, in the place of
   /// `config`'s own, if it can be used. A sentence for each, whether it is or not.
