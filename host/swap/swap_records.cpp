@@ -248,13 +248,14 @@ void SwapRecords::started(const Generations& plugin) {
 std::vector<std::string> SwapRecords::remove_others(const Config& config) {
   std::vector<std::string> sentences;
   for (const auto& [plugin, record] : SwapRecordMap{records_}) {
-    if (std::ranges::count(config.plugins, plugin, &PluginConfig::name) != 0) continue;
+    if (record.one_way || std::ranges::count(config.plugins, plugin, &PluginConfig::name) != 0)
+      continue;
     if (!in_place(record).empty()) {
       sentences.push_back(
           about(plugin, in_use(record)) + " goes with its plugin, which " + config.file +
           " does not have: when that is added again, it has what the file says");
     }
-    removed(plugin);
+    discard(plugin);
   }
   return sentences;
 }

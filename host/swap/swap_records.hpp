@@ -85,8 +85,8 @@ public:
   /// A copy of what serves that no start would take, after a change of keys say, is made anew.
   void started(const Generations& plugin);
 
-  /// The server has started with `config`: plugins that it lacks are removed(). A sentence for each
-  /// version that stood in the place of a library.
+  /// The server has started with `config`: plugins that it lacks are forgotten, but for a swap that
+  /// was one way, whose data may be left. A sentence for each version that stood in for a library.
   [[nodiscard]] std::vector<std::string> remove_others(const Config& config);
 
   /// A process before this one has crashed. A sentence about what that leads to, if to anything.
