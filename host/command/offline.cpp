@@ -3,6 +3,7 @@
 #include "report.hpp"
 
 #include <host/check/scratch.hpp>
+#include <host/config/parse.hpp>
 #include <host/control/client.hpp>
 #include <host/crash/crash_box.hpp>
 #include <host/file/trusted_user.hpp>
