@@ -1,7 +1,7 @@
 #include <host/check/heap_gauge.hpp>
 #include <host/control/client.hpp>
 #include <host/control/socket_address.hpp>
-#include <host/plugin/file_descriptor.hpp>
+#include <host/file/file_descriptor.hpp>
 #include <host/services/signals_blocked.hpp>
 
 #include <array>

@@ -4,7 +4,7 @@
 #include <host/check/peer.hpp>
 #include <host/check/process_state.hpp>
 #include <host/config/isolation.hpp>
-#include <host/plugin/file_descriptor.hpp>
+#include <host/file/file_descriptor.hpp>
 
 #include <boost/json/object.hpp>
 #include <boost/system/result.hpp>

@@ -2,6 +2,8 @@
 
 #include "socket_address.hpp"
 
+#include <host/file/file_descriptor.hpp>
+
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/system/error_code.hpp>
@@ -10,7 +12,6 @@
 
 #include <cerrno>
 #include <string_view>
-#include <unistd.h>
 #include <utility>
 
 namespace switchyard::host {
@@ -19,22 +20,6 @@ namespace {
 using Kind = ControlFailure::Kind;
 
 constexpr std::size_t kAnswerBytesMax = 64 << 20;
-
-/// A descriptor that is closed at the end.
-class Socket {
-public:
-  Socket() : descriptor_{socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)} {}
-
-  ~Socket() { close(descriptor_); }
-
-  Socket(const Socket&) = delete;
-  Socket& operator=(const Socket&) = delete;
-
-  [[nodiscard]] int get() const noexcept { return descriptor_; }
-
-private:
-  int descriptor_;
-};
 
 ControlFailure cannot_connect(const std::string& path) {
   if (errno == EAGAIN) // its queue has been full for all of the time
@@ -130,8 +115,8 @@ boost::system::result<boost::json::object, ControlFailure> follow(
   const auto address = socket_address(path);
   if (!address) return ControlFailure{Kind::NoServer, address.error()};
 
-  const Socket socket;
-  if (socket.get() < 0 || !limit_to(timeout, socket.get()) ||
+  const FileDescriptor socket{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  if (!socket.open() || !limit_to(timeout, socket.get()) ||
       !connect_to(address->get(), socket.get())) {
     return cannot_connect(path);
   }

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <host/file/file_descriptor.hpp>
 #include <host/isolate/message.hpp>
-#include <host/plugin/file_descriptor.hpp>
 
 #include <chrono>
 #include <cstdint>

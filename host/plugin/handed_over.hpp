@@ -2,7 +2,7 @@
 
 #include <switchyard/plugin.h>
 
-#include <host/plugin/file_descriptor.hpp>
+#include <host/file/file_descriptor.hpp>
 #include <host/plugin/manifest.hpp>
 
 #include <cstddef>

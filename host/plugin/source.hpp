@@ -1,7 +1,7 @@
 #pragma once
 
 #include <host/config/config.hpp>
-#include <host/plugin/file_descriptor.hpp>
+#include <host/file/file_descriptor.hpp>
 #include <host/plugin/refusal.hpp>
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <host/plugin/file_descriptor.hpp>
+#include <host/file/file_descriptor.hpp>
 #include <host/plugin/refusal.hpp>
 #include <host/plugin/source.hpp>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <host/plugin/file_descriptor.hpp>
+#include <host/file/file_descriptor.hpp>
 #include <host/plugin/manifest.hpp>
 #include <host/plugin/served_code.hpp>
 #include <host/serve/stages.hpp>

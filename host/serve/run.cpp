@@ -6,11 +6,11 @@
 #include <host/crash/crash_box.hpp>
 #include <host/crash/signal_stack.hpp>
 #include <host/crash/stray_close.hpp>
+#include <host/file/file_descriptor.hpp>
 #include <host/file/new_file.hpp>
 #include <host/file/trusted_user.hpp>
 #include <host/json/member.hpp>
 #include <host/loop/memory_trim.hpp>
-#include <host/plugin/file_descriptor.hpp>
 #include <host/reload/reloads.hpp>
 #include <host/serve/requests.hpp>
 #include <host/serve/run.hpp>

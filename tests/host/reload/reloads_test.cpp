@@ -1,6 +1,6 @@
 // Real plugins of a file that changes; what loops and listeners would do is left out.
 #include <host/config/parse.hpp>
-#include <host/plugin/file_descriptor.hpp>
+#include <host/file/file_descriptor.hpp>
 #include <host/plugin/plugin_set.hpp>
 #include <host/plugin/source.hpp>
 #include <host/reload/reloads.hpp>

@@ -1,6 +1,6 @@
+#include <host/file/file_descriptor.hpp>
 #include <host/listen/endpoint.hpp>
 #include <host/log/log.hpp>
-#include <host/plugin/file_descriptor.hpp>
 #include <host/serve/dial_service.hpp>
 #include <host/serve/server.hpp>
 

@@ -1,4 +1,4 @@
-#include <host/plugin/file_descriptor.hpp>
+#include <host/file/file_descriptor.hpp>
 #include <host/plugin/manifest.hpp>
 #include <host/swap/trial.hpp>
 
