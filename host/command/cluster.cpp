@@ -27,10 +27,8 @@ namespace json = boost::json;
 
 namespace {
 
-std::string number(const json::object& object, std::string_view part, std::string_view key) {
-  const auto* of = object.if_contains(part);
-  const auto* value =
-      of != nullptr && of->is_object() ? of->get_object().if_contains(key) : nullptr;
+std::string number(const json::object& object, std::string_view key) {
+  const auto* value = object.if_contains(key);
   return value != nullptr ? json::serialize(*value) : std::string{};
 }
 
@@ -57,15 +55,13 @@ std::string peers_text(const json::object& answer) {
     const auto role = standing(member) + backlog(member, answer);
     table.add({member.id, member.address, member.voter ? "yes" : "no", role});
   }
+  const auto& log = part(answer, "log");
   std::string shown = table.text();
   shown += "\nthis server: " + text(answer, "id") + ", " + text(answer, "role") + " in term " +
-           (answer.if_contains("term") != nullptr ? json::serialize(answer.at("term")) : "") +
-           "\nlog: committed " + number(answer, "log", "committed") + ", applied " +
-           number(answer, "log", "applied") + ", last " + number(answer, "log", "last") +
-           ", snapshot " + number(answer, "log", "snapshot") + "\n";
-  const auto* leader = answer.if_contains("leader");
-  const auto leaderless =
-      leader != nullptr && leader->is_object() && text(leader->get_object(), "address").empty();
+           number(answer, "term") + "\nlog: committed " + number(log, "committed") + ", applied " +
+           number(log, "applied") + ", last " + number(log, "last") + ", snapshot " +
+           number(log, "snapshot") + "\n";
+  const auto leaderless = text(part(answer, "leader"), "address").empty();
   const auto is_other_voter = [&](const Member& member) {
     return member.voter && member.id != text(answer, "id");
   };
@@ -125,8 +121,7 @@ json::object to_add(const ClusterOrder& order, bool voter) {
 
 /// Empty when none is known.
 std::string leader_in(const json::object& peers) {
-  const auto* known = peers.if_contains("leader");
-  return known != nullptr && known->is_object() ? text(known->get_object(), "id") : "";
+  return text(part(peers, "leader"), "id");
 }
 
 // Of a server that is to get a vote: how long it may take nothing, how long nothing may be known of

@@ -20,9 +20,8 @@ constexpr std::chrono::seconds kPatience{3};
 
 void add_followers(json::object& peers, const json::object& told) {
   auto* servers = peers["servers"].if_array();
-  const auto* followers = told.if_contains("followers");
-  if (servers == nullptr || followers == nullptr || !followers->is_array()) return;
-  for (const auto& follower : followers->get_array()) {
+  if (servers == nullptr) return;
+  for (const auto& follower : list(told, "followers")) {
     for (auto& server : *servers) {
       if (!server.is_object() || !follower.is_object()) continue;
       if (text(server.get_object(), "id") != text(follower.get_object(), "id")) continue;
@@ -43,13 +42,16 @@ ShowPeers with_followers(const Target& target, const ShowPeers& show) {
 }
 
 Member member_of(const json::object& server) {
-  const auto yes = [&](std::string_view key) {
-    const auto* value = server.if_contains(key);
-    return value != nullptr && *value == true;
-  };
   Member member{
-      text(server, "id"), text(server, "address"), yes("voter"), yes("leader"), {}, 0, {}, 0};
-  if (server.contains("answers")) member.answers = yes("answers");
+      text(server, "id"),
+      text(server, "address"),
+      holds(server, "voter"),
+      holds(server, "leader"),
+      {},
+      0,
+      {},
+      0};
+  if (server.contains("answers")) member.answers = holds(server, "answers");
   json::error_code none;
   if (const auto* match = server.if_contains("match"))
     member.match = match->to_number<std::uint64_t>(none);
@@ -72,9 +74,7 @@ ExitCode with_any_peers(const Target& target, const ShowPeers& show) {
 
 std::vector<Member> members_in(const json::object& peers) {
   std::vector<Member> members;
-  const auto* servers = peers.if_contains("servers");
-  if (servers == nullptr || !servers->is_array()) return members;
-  for (const auto& server : servers->get_array()) {
+  for (const auto& server : list(peers, "servers")) {
     if (server.is_object()) members.push_back(member_of(server.get_object()));
   }
   return members;

@@ -38,15 +38,12 @@ std::string why(const std::string& name, const std::vector<std::string>& sentenc
 /// The sha256 of the version of `plugin` that is in its window in the server of `host`; else empty.
 std::string in_window(const HostConfig& host, const std::string& plugin) {
   const auto answer = ask(control_socket(host), {{"command", "plugin.why"}, {"name", plugin}});
-  const auto* const said = answer ? answer->if_contains("plugin") : nullptr;
-  if (said == nullptr || !said->is_object()) return {};
-  const auto* const all = said->get_object().if_contains("generations");
+  if (!answer) return {};
+  const auto& said = part(*answer, "plugin");
   const auto is_warm = [](const boost::json::value& generation) {
     return generation.is_object() && text(generation.get_object(), "state") == "warm";
   };
-  const auto open =
-      all != nullptr && all->is_array() && std::ranges::any_of(all->get_array(), is_warm);
-  return open ? text(said->get_object(), "sha256") : "";
+  return std::ranges::any_of(list(said, "generations"), is_warm) ? text(said, "sha256") : "";
 }
 
 } // namespace

@@ -30,9 +30,7 @@ constexpr std::chrono::milliseconds kLookAgain{200};
 /// The strings that `peering` has under `key`, in one line.
 std::string line(const json::object& peering, std::string_view key) {
   std::string line;
-  const auto* list = peering.if_contains(key);
-  if (list == nullptr || !list->is_array()) return line;
-  for (const auto& each : list->get_array()) {
+  for (const auto& each : list(peering, key)) {
     if (!each.is_string()) continue;
     if (!line.empty()) line += ' ';
     line += each.get_string();
@@ -45,11 +43,6 @@ std::string count(const json::object& peering, std::string_view key) {
   return list != nullptr && list->is_array() ? std::to_string(list->get_array().size()) : "";
 }
 
-bool dials(const json::object& peering) {
-  const auto* value = peering.if_contains("dials");
-  return value != nullptr && *value == true;
-}
-
 std::string list_text(const json::object& answer) {
   Table table{
       {{"PEER"},
@@ -58,17 +51,16 @@ std::string list_text(const json::object& answer) {
        {"DIALS"},
        {"IMPORTED", Table::Align::Right},
        {"EXPORTED", Table::Align::Right}}};
-  const auto* peerings = answer.if_contains("peerings");
-  if (peerings == nullptr || !peerings->is_array() || peerings->get_array().empty())
-    return "no cluster is a peer of this one\n";
-  for (const auto& each : peerings->get_array()) {
+  const auto& peerings = list(answer, "peerings");
+  if (peerings.empty()) return "no cluster is a peer of this one\n";
+  for (const auto& each : peerings) {
     const auto* peering = each.if_object();
     if (peering == nullptr) continue;
     table.add(
         {text(*peering, "name"),
          text(*peering, "state"),
          clean(text(*peering, "datacenter")), // the peer's words
-         dials(*peering) ? "yes" : "no",
+         holds(*peering, "dials") ? "yes" : "no",
          count(*peering, "imported"),
          count(*peering, "exported")});
   }
@@ -187,13 +179,13 @@ ExitCode peering_list(const Target& target) {
 
 ExitCode peering_read(const Target& target, const PeeringOrder& order) {
   return with_answer(target, request("peering.read", order), [&](const json::object& answer) {
-    const auto* peering = answer.if_contains("peering");
-    if (peering == nullptr || !peering->is_object())
+    const auto& peering = part(answer, "peering");
+    if (peering.empty())
       return report(target.output, kFailed, "no peer is named '" + order.name + "'");
     if (target.output == Output::Json) {
       print(answer);
     } else {
-      print(read_text(peering->get_object()));
+      print(read_text(peering));
     }
     return kDone;
   });
@@ -215,10 +207,8 @@ ExitCode peering_delete(const Target& target, const PeeringOrder& order) {
   if (!meant(target.output, order.yes, warning, code)) return code;
   const auto known =
       with_answer(target, request("peering.read", order), [&](const json::object& answer) {
-        const auto* peering = answer.if_contains("peering");
-        return peering != nullptr && peering->is_object()
-                   ? kDone
-                   : report(target.output, kFailed, "no peer is named '" + order.name + "'");
+        if (!part(answer, "peering").empty()) return kDone;
+        return report(target.output, kFailed, "no peer is named '" + order.name + "'");
       });
   if (known != kDone) return known;
   code = with_answer(

@@ -2,6 +2,8 @@
 #include "server_answer.hpp"
 #include "status_text.hpp"
 
+#include <host/json/member.hpp>
+
 #include <boost/json/object.hpp>
 
 namespace switchyard::host {
@@ -13,8 +15,7 @@ ExitCode status(const Target& target) {
     } else {
       print(status_text(answer));
     }
-    const auto* ready = answer.if_contains("ready");
-    return ready != nullptr && *ready == true ? kDone : kFailed;
+    return holds(answer, "ready") ? kDone : kFailed;
   });
 }
 

@@ -2,6 +2,8 @@
 
 #include "table.hpp"
 
+#include <host/json/member.hpp>
+
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
@@ -35,13 +37,6 @@ std::string text_of(const json::value& value) {
 std::string field(const json::object& object, std::string_view key) {
   const auto* value = object.if_contains(key);
   return value == nullptr ? std::string{} : text_of(*value);
-}
-
-/// The array under `key`, or an empty one.
-const json::array& list(const json::object& object, std::string_view key) {
-  static const json::array kNone;
-  const auto* value = object.if_contains(key);
-  return value != nullptr && value->is_array() ? value->get_array() : kNone;
 }
 
 /// field() of a list that may have hundreds of elements.
@@ -88,10 +83,8 @@ std::string listeners_text(const json::array& listeners) {
 std::string connections_text(const json::object& connections) {
   auto line = "connections: " + field(connections, "open") + " open, " +
               field(connections, "accepted") + " accepted";
-  const auto* closed = connections.if_contains("closed");
-  if (closed == nullptr || !closed->is_object()) return line + "\n";
   std::string_view before = "; closed: ";
-  for (const auto& [reason, count] : closed->get_object()) {
+  for (const auto& [reason, count] : part(connections, "closed")) {
     const auto number = text_of(count);
     if (number == "0") continue;
     line += std::string{before} + number + " " + std::string{reason};
@@ -102,9 +95,8 @@ std::string connections_text(const json::object& connections) {
 
 /// "4711, 2 restarts, last end: signal 9 (Killed)"; empty for a plugin without one.
 std::string process_text(const json::object& of) {
-  const auto* value = of.if_contains("process");
-  if (value == nullptr || !value->is_object()) return {};
-  const auto& process = value->get_object();
+  const auto& process = part(of, "process");
+  if (process.empty()) return {};
   const auto pid = field(process, "pid");
   auto text = pid == "0" ? "none now" : pid;
   const auto restarts = field(process, "restarts");
@@ -132,8 +124,7 @@ std::string canary_text(const json::object& line) {
            " and failed " + field(of, "failed");
   };
   auto text = account(line);
-  if (const auto* before = line.if_contains("before"); before != nullptr && before->is_object())
-    text += ", " + account(before->get_object());
+  if (const auto& before = part(line, "before"); !before.empty()) text += ", " + account(before);
   if (line.contains("left_ms")) return text + "; " + field(line, "left_ms") + " ms left";
   return field(line, "taken") == "0" ? text + "; without a connection it has shown little" : text;
 }
@@ -147,20 +138,19 @@ std::string warnings_text(const json::object& answer) {
 
 /// Where another version than the configured one is started, or that one has crashed.
 const char* mark_of(const json::object& plugin) {
-  const auto* const swapped = plugin.if_contains("swapped");
-  if (swapped == nullptr || !swapped->is_object()) return "";
-  if (swapped->get_object().contains("quarantined")) return " (quarantine)";
-  return swapped->get_object().contains("source") ? " (swapped)" : " (has crashed)";
+  const auto& swapped = part(plugin, "swapped");
+  if (swapped.empty()) return "";
+  if (swapped.contains("quarantined")) return " (quarantine)";
+  return swapped.contains("source") ? " (swapped)" : " (has crashed)";
 }
 
 } // namespace
 
 std::string status_text(const json::object& status) {
-  const auto* ready = status.if_contains("ready");
   std::string text = "switchyard " + field(status, "version") + ", " +
-                     (ready != nullptr && *ready == true ? "ready" : "not ready") + ", up " +
-                     uptime(status) + ", pid " + field(status, "pid") + ", " +
-                     field(status, "loops") + " loops, " + field(status, "config") + "\n";
+                     (holds(status, "ready") ? "ready" : "not ready") + ", up " + uptime(status) +
+                     ", pid " + field(status, "pid") + ", " + field(status, "loops") + " loops, " +
+                     field(status, "config") + "\n";
   for (const auto& stuck : list(status, "stuck_loops")) {
     if (stuck.is_object()) text += field(stuck.get_object(), "why") + "\n";
   }
@@ -172,10 +162,8 @@ std::string status_text(const json::object& status) {
   if (const auto& plugins = list(status, "plugins"); !plugins.empty()) {
     text += plugins_text(plugins) + "\n";
   }
-  const auto* connections = status.if_contains("connections");
-  if (connections != nullptr && connections->is_object()) {
-    text += connections_text(connections->get_object());
-  }
+  if (const auto& connections = part(status, "connections"); !connections.empty())
+    text += connections_text(connections);
   return text;
 }
 
@@ -245,14 +233,12 @@ std::string plugin_text(const json::object& plugin) {
   if (const auto isolation = field(plugin, "isolation"); isolation != "none")
     add("isolation", isolation);
   add("process", process_text(plugin));
-  if (const auto* value = plugin.if_contains("swapped"); value != nullptr && value->is_object()) {
-    const auto& swapped = value->get_object();
-    if (const auto source = field(swapped, "source"); !source.empty())
-      add(swapped.contains("on_trial") ? "before" : "swapped in",
-          field(swapped, "version") + " from " + source);
-    add("crashes", field(swapped, "crashes"));
-    add("quarantine", field(swapped, "quarantined"));
-  }
+  const auto& swapped = part(plugin, "swapped");
+  if (const auto source = field(swapped, "source"); !source.empty())
+    add(swapped.contains("on_trial") ? "before" : "swapped in",
+        field(swapped, "version") + " from " + source);
+  add("crashes", field(swapped, "crashes"));
+  add("quarantine", field(swapped, "quarantined"));
   const auto& generations = list(plugin, "generations");
   for (std::size_t i = 1; i < generations.size(); ++i) {
     if (!generations[i].is_object()) continue;
@@ -271,8 +257,7 @@ std::string plugin_text(const json::object& plugin) {
     if (const auto why = field(generation, "why"); !why.empty()) line += ": " + why;
     add("besides", line);
   }
-  if (const auto* swap = plugin.if_contains("last_swap"); swap != nullptr && swap->is_object()) {
-    const auto& last = swap->get_object();
+  if (const auto& last = part(plugin, "last_swap"); !last.empty()) {
     const auto why = field(last, "why");
     const auto left = field(last, "left");
     add("last swap",
@@ -330,19 +315,16 @@ std::string reload_text(const json::object& answer) {
 
 std::string plan_text(const json::object& plan) {
   const auto version = [&plan](std::string_view key) {
-    const auto* of = plan.if_contains(key);
-    if (of == nullptr || !of->is_object()) return std::string{};
-    return field(of->get_object(), "version") + "  " + field(of->get_object(), "library");
+    const auto& of = part(plan, key);
+    return of.empty() ? std::string{} : field(of, "version") + "  " + field(of, "library");
   };
   auto text = field(plan, "plugin") + ": a swap would go from\n  " + version("from") + "\nto\n  " +
               version("to") + "\n";
   const auto add = [&text](std::string_view title, const std::string& value) {
     text += std::string{title} + (value.empty() ? "none" : value) + "\n";
   };
-  if (const auto* to = plan.if_contains("to"); to != nullptr && to->is_object()) {
-    if (const auto trials = trials_text(to->get_object()); !trials.empty())
-      add("trial connections  ", trials);
-  }
+  if (const auto trials = trials_text(part(plan, "to")); !trials.empty())
+    add("trial connections  ", trials);
   std::string users;
   for (const auto& value : list(plan, "dependents")) {
     if (!value.is_object()) continue;
@@ -355,8 +337,7 @@ std::string plan_text(const json::object& plan) {
   add("registered with it ", first_of(plan, "registrations"));
   add("it registers with  ", field(plan, "registers_with"));
   add("open connections   ", field(plan, "connections"));
-  if (const auto* value = plan.if_contains("unload"); value != nullptr && value->is_object()) {
-    const auto& unload = value->get_object();
+  if (const auto& unload = part(plan, "unload"); !unload.empty()) {
     const auto doubts = field(unload, "doubts");
     add("old one unmapped   ", doubts.empty() ? "expected" : "doubtful: " + doubts);
     add("ends before that   ", field(unload, "ends_first"));
