@@ -122,6 +122,7 @@ void add_author_commands(
 
 int run_author_command_line(int argc, char** argv) {
   CLI::App app{"Begins plugins for the switchyard server, and checks them.", "switchyard-plugin"};
+  app.set_version_flag("--version", version_text(app.get_name()), "Print the version and exit");
   app.require_subcommand(1);
   AuthorOrder order;
   std::function<ExitCode()> carry_out;

@@ -510,6 +510,7 @@ int refuse_token(Output output) {
 
 int run_command_line(int argc, char** argv) {
   CLI::App app{"Many protocols on one port, every protocol a plugin.", "switchyard"};
+  app.set_version_flag("--version", version_text(app.get_name()), "Print the version and exit");
   app.require_subcommand(1);
   Order order;
   add_commands(app, order);

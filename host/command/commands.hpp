@@ -70,4 +70,7 @@ plugin_command(const Target& target, const std::string& command, const std::stri
 [[nodiscard]] ExitCode proxy(const ProxyConfig& wanted, Output output);
 [[nodiscard]] ExitCode version(Output output);
 
+/// What `version` and `--version` print, without the end of the line.
+[[nodiscard]] std::string version_text(const std::string& program);
+
 } // namespace switchyard::host

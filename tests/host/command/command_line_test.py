@@ -128,7 +128,10 @@ class Usage(CommandLine):
         done = self.run_command("version", "--json")
         version = json.loads(done.stdout)
         self.assertEqual(sorted(version), ["abi", "version"])
-        self.expect(DONE, f"switchyard {version['version']} (plugin ABI {version['abi']})\n", "", "version")
+        said = f"{version['version']} (plugin ABI {version['abi']})\n"
+        for word in "version", "--version":
+            self.expect(DONE, "switchyard " + said, "", word)
+        self.assertEqual(subprocess.check_output([BINARY + "-plugin", "--version"], text=True), "switchyard-plugin " + said)
 
 
 class Check(CommandLine):
