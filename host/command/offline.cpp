@@ -15,6 +15,7 @@
 #include <boost/json/object.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include <iterator>
 #include <string>
@@ -35,10 +36,25 @@ std::string why(const std::string& name, const std::vector<std::string>& sentenc
   return all;
 }
 
+/// For a server to say which version is in its window.
+constexpr std::chrono::seconds kWindowAnswer{3};
+
 /// The sha256 of the version of `plugin` that is in its window in the server of `host`; else empty.
-std::string in_window(const HostConfig& host, const std::string& plugin) {
-  const auto answer = ask(control_socket(host), {{"command", "plugin.why"}, {"name", plugin}});
-  if (!answer) return {};
+/// Adds to `warnings` when a server is there that does not tell.
+std::string
+in_window(const HostConfig& host, std::vector<std::string>& warnings, const std::string& plugin) {
+  const auto answer =
+      ask(control_socket(host), {{"command", "plugin.why"}, {"name", plugin}}, kWindowAnswer);
+  if (!answer) {
+    if (answer.error().kind != ControlFailure::Kind::NoServer) {
+      warnings.push_back(
+          "plugin " + plugin +
+          ": its version on trial is judged as after a crash of the server, though a stop in its "
+          "rollback window would keep it: " +
+          answer.error().text);
+    }
+    return {};
+  }
   const auto& said = part(*answer, "plugin");
   const auto is_warm = [](const boost::json::value& generation) {
     return generation.is_object() && text(generation.get_object(), "state") == "warm";
@@ -77,9 +93,14 @@ Forecast forecast(const Config& config) {
   const auto crash = read_crash_record(data_dir + "/crash");
   const auto counted = crash ? records->crashed(*crash) : std::nullopt;
   auto started = config;
-  auto warnings = records->suppose_committed(std::bind_front(in_window, config.host));
-  std::ranges::move(records->overlay(started), std::back_inserter(warnings));
-  if (counted) warnings.insert(warnings.begin(), *counted);
+  std::vector<std::string> warnings;
+  if (counted) warnings.push_back(*counted);
+  const auto warn = [&warnings](std::vector<std::string> more) {
+    std::ranges::move(more, std::back_inserter(warnings));
+  };
+  warn(records->suppose_committed(std::bind_front(in_window, config.host, std::ref(warnings))));
+  warn(records->overlay(started));
+  warn(records->remove_others(started));
   if (auto back = records->steps_back(started); !back.empty())
     return {std::move(back), std::move(warnings)};
   if (started.plugins == config.plugins) return {std::move(configured), std::move(warnings)};

@@ -367,6 +367,22 @@ class Exclusive(unittest.TestCase):
             command("reload", "--socket", server.socket)
             self.assertIn("cannot go on from what", command("plugin", "rollback", "exclusive", "--socket", server.socket, expected=1))
 
+    def test_nor_to_start_once_without_it_until_a_third_version_has_come(self):
+        with self.server() as server:
+            self.swap(server, "one_way")
+            with_it = server.file.read_text()
+            server.file.write_text(with_it.partition("[plugin.")[0])
+            Process.stop(server)
+            again = Process([BINARY, "serve", "--config", server.file])
+            self.addCleanup(again.kill)
+            again.wait_for_line(r"\bready\b")
+            server.file.write_text(with_it)
+            self.assertRegex(command("reload", "--socket", server.socket, expected=1), STEP_BACK)
+            server.file.write_text(with_it.replace("exclusive_good.so", "exclusive_crash_in_serve.so"))
+            command("reload", "--socket", server.socket)
+            self.assertEqual(json.loads((server.file.with_name("data") / "swapped.json").read_text())["plugins"], {})
+            again.stop()
+
     def test_one_that_hangs_while_it_lets_go_serves_no_more(self):
         with self.server() as server:
             self.swap(server, "hang_in_quiesce")

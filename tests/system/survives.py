@@ -8,7 +8,7 @@ import signal
 import unittest
 
 from server import BINARY, PLUGINS, SANITIZED, command, configuration
-from process import Process, settles
+from process import Process, freeze, settles
 from versions import VersionCase
 
 
@@ -498,8 +498,12 @@ class Swapped(VersionCase):
         self.ask("plugin", "swap", "swapped", self.other)
         said = command("check", "--config", self.file)
         self.assertRegex(said, "is in its rollback window.*\n.* is started in the place of")
+        freeze(process.pid)
+        self.assertRegex(command("check", "--config", self.file), "is judged as after a crash of the server.* does not answer")
         process.kill()
-        self.assertIn("has not come to the end of its trial, and is not started", command("check", "--config", self.file))
+        said = command("check", "--config", self.file)
+        self.assertIn("has not come to the end of its trial, and is not started", said)
+        self.assertNotIn("as after a crash", said)
 
     def test_its_copy_cannot_be_made_the_configured_library(self):
         process = self.start()
@@ -539,28 +543,16 @@ class Swapped(VersionCase):
         command("check", "--config", self.file)
         self.start().stop()
 
-    def test_is_forgotten_when_its_plugin_is_added_anew(self):
+    def test_is_forgotten_by_a_start_without_its_plugin(self):
         process = self.start()
         before = self.plugin()["sha256"]
         self.swap(self.other)
         process.stop()
         self.file.write_text(configuration(self.directory))
+        goes = "plugin swapped: version 1.0.0 .* goes with its plugin"
+        self.assertRegex(command("check", "--config", self.file), "but " + goes)
         process = self.start()
-        self.write()
-        self.ask("reload")
-        process.stop()
-        process = self.start()
-        self.assertEqual(self.plugin()["sha256"], before)
-        process.stop()
-
-    def test_and_by_a_start_without_its_plugin(self):
-        process = self.start()
-        before = self.plugin()["sha256"]
-        self.swap(self.other)
-        process.stop()
-        self.file.write_text(configuration(self.directory))
-        process = self.start()
-        process.wait_for_line("plugin swapped: version 1.0.0 .* goes with its plugin")
+        process.wait_for_line(goes)
         process.stop()
         self.assertEqual(list((self.directory / "data/kept").iterdir()), [])
         self.write()
