@@ -140,14 +140,10 @@ public:
   /// Says that the plugin did not take it after all.
   void leave_plugin() noexcept { place_.reset(); }
 
-  [[nodiscard]] bool is_of(const InstanceServices& plugin) const noexcept {
-    return place_.get() == &plugin;
-  }
-
   /// Null where it has no place with one.
   [[nodiscard]] InstanceServices* plugin() const noexcept { return place_.get(); }
 
-  /// Whether the calling thread is that. Any thread.
+  /// Whether the caller runs on the loop that owns this connection. Any thread.
   [[nodiscard]] bool on_its_loop() const noexcept;
 
   void set_listener(std::string_view name) { listener_ = name; }

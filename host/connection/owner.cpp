@@ -21,7 +21,7 @@ void ConnectionOwner::end_those_of(
     const InstanceServices& plugin, const std::function<void(Connection&)>& end) {
   for (auto next = live_.begin(); next != live_.end();) {
     auto& connection = *next++;
-    if (connection.is_of(plugin)) end(connection);
+    if (connection.plugin() == &plugin) end(connection);
   }
   hangups_.shutdown_those_of(plugin);
 }

@@ -88,7 +88,7 @@ Taken serve_protocol(Connection& connection, std::uint32_t protocol, const Serve
       &connection);
   if (status == SY_OK) return {};
   const auto reason = refusal(code, connection, status);
-  if (!connection.is_of(code.services)) {
+  if (connection.plugin() != &code.services) {
     tell_breach(code.services, Breach::RefusedButTaken, "serve()");
     return {};
   }
@@ -127,7 +127,7 @@ bool give_anew(Connection& connection, const Dispatch& dispatch) {
   const auto* route = dispatch.routes.by_protocol(connection.protocol());
   if (route == nullptr || is_trial(connection.id())) return false;
   const auto& serving = *dispatch.plugins[route->plugin];
-  if (connection.is_of(serving.services())) return false;
+  if (connection.plugin() == &serving.services()) return false;
   const auto taken = give_to({serving, route->index}, connection, connection.tag());
   if (!taken) connection.close(taken.error());
   return true;

@@ -61,7 +61,7 @@ sy_status pass_on(const sy_host* host, sy_connection* given, sy_bytes state) {
       given,
       state);
   if (status == SY_OK) return SY_OK;
-  if (!connection.is_of(taker)) {
+  if (connection.plugin() != &taker) {
     tell_breach(taker, Breach::RefusedButTaken, "inherit()");
     return SY_OK;
   }
