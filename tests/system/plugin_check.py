@@ -44,6 +44,7 @@ FAULTS = {
     "leaks_under_tls": ("tls", r"^400 descriptors more are open after 400 connections"),
     "closes_zero": ("swaps", r"^in swap 1, descriptor 0 was closed, which is not the plugin's: set one that is not open to -1"),
     "closes_and_refuses": ("connections", r", serve\(\) has refused a connection that it had closed or given away: return SY_OK"),
+    "closes_and_disclaims": ("swaps", r", inherit\(\) has refused a connection that it had closed or given away"),
     "writes_off_its_loop": ("connections", r", try_write\(\) of a connection was called on another thread than its loop, .*: post"),
     "fails_to_drain": ("life", r"^after a life without a connection, drain\(\) failed.*return SY_OK"),
     "logs_why_it_closes": ("swaps", r"^in swap 1, the new generation was refused: .*; the log says: plugin.trial: no table$"),

@@ -29,6 +29,9 @@
 #if defined(LOSES_PLACES) || defined(DRAINS_AT_ONCE)
 #define ANSWERS
 #endif
+#if defined(CLOSES_AND_DISCLAIMS)
+#define DROPS_WHAT_IT_INHERITS
+#endif
 #if defined(SERVES_ON) || defined(DROPS_WHAT_IT_INHERITS) || defined(DRAINS_AT_ONCE)
 #define KNOWS_THE_LAST /* guest of each loop, and so leaves none in a swap */
 #endif
@@ -120,8 +123,13 @@ static void on_first_loop(sy_instance* instance, sy_callback run) {
 static sy_status
 inherit(void* context, uint32_t protocol, sy_connection* connection, sy_bytes state) {
   (void)context, (void)protocol, (void)state;
+#if defined(CLOSES_AND_DISCLAIMS)
+  connection->api->close(connection, SY_CLOSE_LIMIT);
+  return SY_LIMIT;
+#else
   connection->api->close(connection, SY_CLOSE_INTERNAL);
   return SY_OK;
+#endif
 }
 #endif
 
