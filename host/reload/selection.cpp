@@ -60,6 +60,15 @@ bool runs_as_it_does(
          sha256_of(source_of(draft.next.host, wanted)) == serving.sha256();
 }
 
+/// Only its keys change, and they vouch for what serves. Who brings or withdraws a key has not
+/// asked for a file that an upgrade has exchanged meanwhile.
+bool serves_on_under_other_keys(
+    const ReloadDraft& draft, const Generations& known, const PluginConfig& wanted) {
+  const auto& serving = known.serving();
+  return with_the_keys_of(draft, wanted) == wanted && serving.state() == PluginState::Serving &&
+         judge_library({wanted.name, serving.staged(), {}, serving.signature()}, wanted);
+}
+
 /// What nobody has asked for is not to keep a reload from what somebody has, as new certificates
 /// after the upgrade of a package. Empty: the new file can be taken.
 std::string why_it_stays(
@@ -154,8 +163,10 @@ ReloadFault select_generation(
         "\" tries it again, or says why it takes a restart");
     return std::nullopt;
   }
-  if (!changed && !takes_other_bytes(draft, *known, wanted, staying)) return std::nullopt;
-  return add_fresh(draft, wanted, changed);
+  const auto asked =
+      changed && (known == nullptr || !serves_on_under_other_keys(draft, *known, wanted));
+  if (!asked && !takes_other_bytes(draft, *known, wanted, staying)) return std::nullopt;
+  return add_fresh(draft, wanted, asked);
 }
 
 } // namespace switchyard::host

@@ -335,6 +335,25 @@ class Trust(VersionCase):
             self.assertEqual(self.plugin()["generation"], 1)
         process.stop()
 
+    def test_a_key_comes_and_goes_whatever_an_upgrade_has_left(self):
+        self.good = self.install(VERSIONS / "exclusive_good.so", self.good.name)
+        config = {"file": self.directory / "counter"}
+        self.sign_all_with_a_new_key()
+        old = (self.directory / "trusted.pem").rename(self.directory / "old.pem")
+        self.write(host={"trusted_keys": [str(old)]}, config=config)
+        process = self.start()
+        key, new = self.trust_a_new_key()
+        self.another("upgrade.so").replace(self.good)
+        command("plugin", "sign", self.good, "--key", key)
+        for keys in [old, new], [old], [old, new]:
+            self.write(host={"trusted_keys": [str(each) for each in keys]}, config=config)
+            self.assertIn("plugin swapped stays, although its file is another now", self.ask("reload"))
+            self.assertEqual(self.plugin()["generation"], 1)
+            if new not in keys:
+                self.assertIn("is not what any key", self.ask("plugin", "swap", "swapped", "--dry-run", expected=1))
+        self.ask("plugin", "swap", "swapped")
+        process.stop()
+
     def test_signatures(self):
         key, trusted = self.trust_a_new_key()
         self.assertIn(f"{self.good} is not signed, and host.trusted_keys asks for that", self.refused())
