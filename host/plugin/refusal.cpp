@@ -366,6 +366,9 @@ constexpr std::array kSentences{
         NothingToCallOff,
         "has no canary: \"switchyard plugin why {}\" says how its last swap has ended"},
     Sentence{
+        NoCanaryYet,
+        "is being swapped, and has no canary at this moment: the swap goes on, ask again"},
+    Sentence{
         SwappedAlready,
         "serves these very bytes already, as generation {} in its rollback window: another swap to "
         "them would end the way back to {}; wait for the end of the window if they are to start "

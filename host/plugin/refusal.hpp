@@ -141,6 +141,7 @@ enum class RefusalCode : std::uint8_t {
   Unrecorded,
   KeptChanged,
   NothingToCallOff,
+  NoCanaryYet,
   SwappedAlready,
   Count
 };

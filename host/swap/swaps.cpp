@@ -113,7 +113,9 @@ ControlReply Swaps::go_back(const Generations& plugin) {
 ControlReply Swaps::call_off(const std::string& name) {
   auto* plugin = around_.plugins.find(name);
   if (plugin == nullptr) return no_such(name);
-  if (const auto open = swap_of(plugin); open && open->in_canary()) return open->take_back();
+  const auto open = swap_of(plugin);
+  if (open && open->in_canary()) return open->take_back();
+  if (open && !open->in_window()) return failure(refuse(NoCanaryYet, name, {}).text);
   return failure(refuse(NothingToCallOff, name, {name}).text);
 }
 

@@ -706,8 +706,10 @@ TEST_F(Swapping, JudgesTheWindowByWhatFollowsTheCanary) {
 TEST_F(Swapping, CallsOffNothingButACanary) {
   yard.config.swap.window = 0ms;
   start({"one"});
-  EXPECT_EQ(answer(swaps->swap("one", yard.put("tag_64"))), "");
-  EXPECT_THAT(answer(swaps->call_off("one")), HasSubstr("has no canary"));
+  const auto reply = swaps->swap("one", yard.put("tag_64"));
+  EXPECT_THAT(answer(swaps->call_off("one")), HasSubstr("the swap goes on"));
+  EXPECT_EQ(answer(reply), "");
+  EXPECT_THAT(answer(swaps->call_off("one")), HasSubstr("has no canary: "));
   EXPECT_EQ(plugin("one").serving().generation(), 2U);
 }
 
