@@ -237,8 +237,8 @@ constexpr std::array kSentences{
         "with its new version"},
     Sentence{
         SwapPinned,
-        "provides {} to plugin {}, which wants it pinned: stop that one first, or restart the "
-        "server"},
+        "provides {} to plugin {}, which wants it pinned: take that one out by a reload of its own "
+        "first, or restart the server"},
     Sentence{
         RetainedMax,
         "has left the code of {} generations in memory: restart the server before its next swap"},

@@ -276,7 +276,7 @@ TEST_F(Reloading, KeepsAProviderThatIsPinnedOrIsAboutToBe) {
   write({{"clock", "clock"}, {"user", "alarm_well"}, {"pins", "alarm_pin"}});
   EXPECT_EQ(reload(), "");
   write({{"watch", "clock_too"}, {"user", "alarm_well"}, {"pins", "alarm_pin"}});
-  EXPECT_THAT(reload(), HasSubstr("to plugin pins, which wants it pinned: stop"));
+  EXPECT_THAT(reload(), HasSubstr("to plugin pins, which wants it pinned: take that one out"));
 }
 
 TEST_F(Reloading, AndOneWhoseRestartedUserIsAboutToBe) {

@@ -89,8 +89,8 @@ TEST(SwapAdmission, RefusesAProviderThatAUserWantsPinned) {
   plugin.pinned = {"com.example.clock/1", "alarm"};
   EXPECT_EQ(
       said(plugin),
-      "plugin clock: provides com.example.clock/1 to plugin alarm, which wants it pinned: stop "
-      "that one first, or restart the server");
+      "plugin clock: provides com.example.clock/1 to plugin alarm, which wants it pinned: take "
+      "that one out by a reload of its own first, or restart the server");
 }
 
 } // namespace
