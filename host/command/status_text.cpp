@@ -234,9 +234,11 @@ std::string plugin_text(const json::object& plugin) {
     add("isolation", isolation);
   add("process", process_text(plugin));
   const auto& swapped = part(plugin, "swapped");
-  if (const auto source = field(swapped, "source"); !source.empty())
-    add(swapped.contains("on_trial") ? "before" : "swapped in",
-        field(swapped, "version") + " from " + source);
+  if (const auto source = field(swapped, "source"); !source.empty()) {
+    const auto flipped =
+        swapped.contains("on_trial") && field(swapped, "sha256") != field(plugin, "sha256");
+    add(flipped ? "before" : "swapped in", field(swapped, "version") + " from " + source);
+  }
   add("crashes", field(swapped, "crashes"));
   add("quarantine", field(swapped, "quarantined"));
   const auto& generations = list(plugin, "generations");

@@ -111,6 +111,14 @@ TEST(PluginText, NamesTheOtherGenerationsAndTheLastSwap) {
       "  last swap    rolled back: it was not well\n");
 }
 
+TEST(PluginText, CallsWhatWasSwappedInTheOneBeforeOnceAnotherServesOnTrial) {
+  auto plugin = object(R"({"sha256": "aa",
+    "swapped": {"source": "/x.so", "version": "2", "sha256": "aa", "on_trial": "3"}})");
+  EXPECT_THAT(plugin_text(plugin), testing::ContainsRegex("swapped in +2 from")) << "a canary";
+  plugin["sha256"] = "bb";
+  EXPECT_THAT(plugin_text(plugin), testing::ContainsRegex("before +2 from"));
+}
+
 TEST(PluginText, SaysWhatWasSwappedIn) {
   const auto text = plugin_text(object(R"({
     "name": "netrpc", "state": "serving",
