@@ -269,8 +269,8 @@ std::optional<std::string> SwapRecords::crashed(const CrashRecord& crash) {
   if (record == known) return std::nullopt;
   auto sentence = about(crash.plugin, record.now) + " has crashed " + times(record.crashes);
   if (quarantined) {
-    sentence += ": it is quarantined and " + record.before->version + " (sha256 " +
-                short_hash(*record.before) + ") is used; the next plugin swap lifts that";
+    sentence += ": it is quarantined in favour of " + record.before->version + " (sha256 " +
+                short_hash(*record.before) + "); the next plugin swap lifts that";
   } else if (record.one_way && record.before) {
     sentence += ": it is started again, for " + record.before->version +
                 " cannot go on from what it writes";

@@ -678,7 +678,7 @@ class Crashes(VersionCase):
             self.assertIn(f"has crashed {time} time", command("check", "--config", self.file), "which counts nothing")
             process = self.start()
             process.wait_for_line(rf"has crashed {time} time")
-        self.assertIn("is quarantined and 1.0.0", process.log)
+        self.assertIn("is quarantined in favour of 1.0.0", process.log)
         self.assertEqual(self.plugin()["sha256"], good)
         self.assertEqual(self.says(), b"good\n")
         self.assertIn("swapped (quarantine)", self.ask("status"))
