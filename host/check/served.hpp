@@ -70,6 +70,9 @@ public:
 
   [[nodiscard]] std::size_t protocols() const noexcept { return ports_.size(); }
 
+  /// How many plugins are served with it; see name_of_other().
+  [[nodiscard]] std::size_t others() const noexcept { return with_.size(); }
+
   /// A new connection of its protocol number `protocol`; nothing when the server takes none.
   [[nodiscard]] std::optional<Peer> connect(std::size_t protocol) const;
 

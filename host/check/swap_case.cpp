@@ -83,6 +83,8 @@ swap_once(Served& served, const Examined& plugin, std::uint32_t number, CaseResu
   }
   across.clear(); // their peers go, and the old generation with them
   const auto after = left(served);
+  for (std::size_t other = 1; other <= served.others(); ++other)
+    static_cast<void>(left(served, name_of_other(other))); // a user of it may want a restart
   if (judge_drained(served, when, result)) return std::nullopt;
   if (!after) {
     result.find(when + ", the old generation had not left after 40 s: see \"Leaving\" in ABI.md");

@@ -131,6 +131,9 @@ class GoodPlugins(unittest.TestCase):
         for options in [], ["--isolated"]:
             self.assertIn("it refused 600 connections", self.passes(FAULTY / "faulty_is_full.so", *options))
 
+    def test_a_provider_whose_user_is_restarted_at_each_swap(self):
+        self.passes(server.PLUGINS / "netrpc.so", "--with", FAULTY / "faulty_wants_a_restart.so")
+
     def test_one_that_answers_in_clear_only(self):
         self.assertRegex(self.passes(FAULTY / "faulty_refuses_tls.so"), r"^protocol faulty did not give the answer of its trial to a client with")
 
