@@ -184,8 +184,19 @@ class Templates(unittest.TestCase):
         with serving(plugin) as running, wire.dial(running.address) as other, wire.dial(running.address) as fatal:
             wire.send(fatal, b"eve\n")
             self.assertEqual(wire.read_to_end(fatal), b"")
-            running.wait_for_line("a panic ended a connection: not her")
+            running.wait_for_line(r"a panic ended a connection: not her \(at src/greeting\.rs:\d+")
             self.assertEqual(ask(other, b"ann"), b"hello, ann\n")
+
+    def test_a_panic_in_what_its_author_is_to_fill_in_fails_that_call(self):
+        folder = self.begun("rust")
+        source = folder / "src/lib.rs"
+        text = source.read_text()
+        for function in "start", "activate", "health":
+            source.write_text(re.sub(rf"(fn {function}\(.*\n.*)Ok\(\(\)\)", r'\1panic!("not now")', text))
+            run(folder, "cargo", "build", "--release", "--offline")
+            (plugin := folder / CARGO["plugin"]).chmod(0o644)
+            said = subprocess.run(["switchyard-plugin", "check", "--quick", plugin], env=environment, capture_output=True, text=True).stdout
+            self.assertRegex(" ".join(said.split()), r"a panic: not now \(at src/lib\.rs:\d+", function)
 
     def test_what_rusts_runtime_retains_is_no_failure(self):
         plugin = self.rust_that_greets_after("drop(std::thread::current());")

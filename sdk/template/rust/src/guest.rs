@@ -5,6 +5,7 @@
 
 use crate::abi::{self, Bytes, CloseReason, Connection, Host, Loops, Status, Text, Timer};
 use crate::greeting::{first_line, greeting, LINE_MAX};
+use crate::panics::describe;
 use std::any::Any;
 use std::cell::UnsafeCell;
 use std::os::raw::c_void;
@@ -148,7 +149,7 @@ impl Guests {
 
     /// Logs that a panic has ended `what`.
     pub fn complain(&self, what: &str, panic: Box<dyn Any + Send>) -> Status {
-        log(self.host, abi::LOG_ERROR, &format!("a panic ended {what}: {}", message(&*panic)));
+        log(self.host, abi::LOG_ERROR, &format!("a panic ended {what}: {}", describe(&*panic)));
         abi::INTERNAL
     }
 
@@ -321,14 +322,6 @@ unsafe fn send_away(room: *const Room, what: fn(&mut Guest) -> Left) {
         step(guest, what);
     }
     (*(*room).all).count_down(|counts| counts.visits -= 1);
-}
-
-/// What a panic has said.
-pub fn message(panic: &(dyn Any + Send)) -> &str {
-    match panic.downcast_ref::<String>() {
-        Some(text) => text,
-        None => panic.downcast_ref::<&str>().copied().unwrap_or("no text"),
-    }
 }
 
 /// Writes one line to the host's log under the plugin's name.

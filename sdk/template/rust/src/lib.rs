@@ -3,6 +3,7 @@
 mod abi;
 mod greeting;
 mod guest;
+mod panics;
 
 use abi::{Connection, Error, Host, Instance, Loops, Plugin, Status, Text};
 use guest::Guests;
@@ -52,7 +53,7 @@ unsafe fn guarded(
     let failed = match catch_unwind(AssertUnwindSafe(body)) {
         Ok(Ok(())) => return abi::OK,
         Ok(Err((status, text))) => (status, text.to_owned()),
-        Err(panic) => (abi::INTERNAL, format!("a panic: {}", guest::message(&*panic))),
+        Err(panic) => (abi::INTERNAL, format!("a panic: {}", panics::describe(&*panic))),
     };
     let text = &mut (*error).text;
     let size = failed.1.len().min(text.len() - 1);
@@ -74,9 +75,7 @@ unsafe extern "C" fn init(
     error: *mut Error,
 ) -> Status {
     guarded(error, || {
-        // The hook of std would make a thread-local on a thread of the host, which keeps the code in
-        // memory. What is caught is logged or returned instead.
-        std::panic::set_hook(Box::new(|_| {}));
+        panics::hook();
         let loops = ((*host).service)(host, abi::LOOPS.as_ptr().cast()) as *const Loops;
         if loops.is_null() {
             return Err((abi::UNSUPPORTED, "this host has no switchyard.host.loops/1"));
@@ -87,14 +86,14 @@ unsafe extern "C" fn init(
 }
 
 /// Get ready: threads, tables. Take nothing that a second instance could not have, too.
-unsafe extern "C" fn start(_instance: *mut Instance, _error: *mut Error) -> Status {
-    abi::OK
+unsafe extern "C" fn start(_instance: *mut Instance, error: *mut Error) -> Status {
+    guarded(error, || Ok(()))
 }
 
 /// Begin work of your own: dial, take what is exclusive. While manifest.json says "rehearse", a swap
 /// calls it in a trial process first.
-unsafe extern "C" fn activate(_instance: *mut Instance, _error: *mut Error) -> Status {
-    abi::OK
+unsafe extern "C" fn activate(_instance: *mut Instance, error: *mut Error) -> Status {
+    guarded(error, || Ok(()))
 }
 
 unsafe extern "C" fn serve(
@@ -107,8 +106,8 @@ unsafe extern "C" fn serve(
         .unwrap_or_else(|panic| guests(instance).complain("serve", panic))
 }
 
-unsafe extern "C" fn health(_instance: *mut Instance, _error: *mut Error) -> Status {
-    abi::OK
+unsafe extern "C" fn health(_instance: *mut Instance, error: *mut Error) -> Status {
+    guarded(error, || Ok(()))
 }
 
 unsafe extern "C" fn drain(
@@ -139,6 +138,6 @@ unsafe extern "C" fn stop(instance: *mut Instance, error: *mut Error) -> Status 
 unsafe extern "C" fn destroy(instance: *mut Instance) {
     let all = AssertUnwindSafe(Box::from_raw(instance as *mut Guests));
     drop(catch_unwind(move || drop(all)));
-    drop(catch_unwind(|| drop(std::panic::take_hook())));
+    drop(catch_unwind(panics::unhook));
 }
 
