@@ -104,6 +104,13 @@ TEST_F(DialTest, EndsAtOnceWhenItIsNotTaken) {
   EXPECT_EQ(dialled->error, Status::Cancelled);
 }
 
+TEST_F(DialTest, SaysWhatMayBeInvalid) {
+  Dialler::accepts = SY_INVALID;
+  begin();
+  ASSERT_TRUE(dialled);
+  EXPECT_THAT(dialled->text, testing::HasSubstr("HOST:PORT"));
+}
+
 TEST_F(DialTest, CancelsWhatNobodyWaitsForAnyMore) {
   begin();
   auto [ours, theirs] = socket_pair();

@@ -44,7 +44,8 @@ typedef struct sy_dial {
 
   /* Opens a connection on the calling loop; `done` is called exactly once, within the timeout and
    * never from inside. Not before activate(). Options are copied. SY_CANCELLED once the plugin
-   * drains. [loop] */
+   * drains; SY_INVALID off a loop, for an address without a port, and for a tag or a `tls` that
+   * there is not. [loop] */
   sy_status (*dial)(
       const sy_host* host, const sy_dial_options* options, sy_dial_done done, void* context);
 

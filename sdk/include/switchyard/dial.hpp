@@ -51,7 +51,9 @@ public:
     if (status == SY_OK) return true;
     delete std::exchange(pending_, nullptr);
     dialled_.error = to_error_code(status);
-    dialled_.text = dialled_.error.message();
+    dialled_.text = status == SY_INVALID
+                        ? "a dial is begun on a loop, with HOST:PORT, and a tag and tls of dial.h"
+                        : dialled_.error.message();
     return false;
   }
 
