@@ -28,6 +28,9 @@ constexpr std::string_view kStatusDetails = "grpc-status-details-bin";
 // and reflection keep it, or say it again.
 constexpr std::size_t kOwnRequestMax = 4096;
 
+constexpr sy_grpc_status kNoStatus{
+    .struct_size = sizeof(sy_grpc_status), .code = SY_GRPC_INTERNAL, .message = {}, .details = {}};
+
 grpc_slice slice_of(std::string_view text) {
   return grpc_slice_from_copied_buffer(text.data(), text.size());
 }
@@ -118,14 +121,17 @@ const sy_grpc_call_api Call::kApi = {
            sy_grpc_metadata trailers) noexcept {
           auto& self = from(call);
           const Visitors::Inside inside{self.environment_.threads};
-          self.finish(*status, message, trailers);
+          if (status == nullptr) self.tell_breach("finish() was given no status");
+          self.finish(status != nullptr ? *status : kNoStatus, message, trailers);
         },
 };
 
 template <void (Call::*Has)(bool)>
 void Call::completed(void* self, bool ok) {
   auto& call = *static_cast<Call*>(self);
+  ++call.entered_;
   (call.*Has)(ok);
+  ++call.left_;
   call.let_go();
 }
 
@@ -164,6 +170,7 @@ void Call::start(
   close.data.recv_close_on_server.cancelled = &call->cancelled_;
   call->run({&close, 1}, call->closing_);
   call->receives_stream() ? call->begin({}) : call->read(call->reading_);
+  ++call->left_;
   call->let_go();
 }
 
@@ -233,6 +240,13 @@ void Call::cut_if_stuck() noexcept {
 void Call::cut() noexcept {
   grpc_call_cancel_with_status(
       incoming_.call(), GRPC_STATUS_UNAVAILABLE, "the service is leaving", nullptr);
+}
+
+std::chrono::nanoseconds Call::holds_a_thread(std::chrono::nanoseconds now) noexcept {
+  const auto left = left_.load();
+  const auto entered = entered_.load();
+  if (std::exchange(entered_seen_, entered) != entered || left == entered) seen_at_ = now;
+  return now - seen_at_;
 }
 
 /// No cancel ends a send that gRPC has begun to write to a socket that takes nothing.
@@ -337,6 +351,7 @@ void Call::has_written(bool ok) {
 
 sy_status Call::receive(sy_grpc_received received, void* context) {
   if (!receives_stream()) return SY_UNSUPPORTED;
+  if (received == nullptr) return SY_INVALID;
   if (const auto status = claim(kReceiving, kReceives); status != SY_OK) return status;
   received_ = received;
   received_context_ = context;
@@ -442,7 +457,16 @@ void Call::has_read_all(bool ok) {
   }
 }
 
+/// A crash here would be held against this plugin, and not against that of the service.
+void Call::tell_breach(std::string_view what) const {
+  environment_.host.log(
+      SY_LOG_ERROR,
+      "a service breaks the ABI: " + std::string{what} + " method=" + std::string{method()});
+}
+
 void Call::finish(const sy_grpc_status& status, sy_bytes message, sy_grpc_metadata trailers) {
+  // Only while its method runs is the call sure to be there after the first.
+  if ((facts_ & kFinished) != 0) return tell_breach("finish() was called twice");
   method_.answered(is_fault_of_service(status) && (facts_ & (kAsked | kCancelled | kBroken)) == 0);
   if (status.code != SY_GRPC_OK) {
     const auto known = status.code <= SY_GRPC_UNAUTHENTICATED;

@@ -37,6 +37,10 @@ public:
   void ask() noexcept override;
   void cut_if_stuck() noexcept override;
   void cut() noexcept override;
+  [[nodiscard]] std::chrono::nanoseconds
+  holds_a_thread(std::chrono::nanoseconds now) noexcept override;
+
+  [[nodiscard]] std::string_view method() const noexcept override { return incoming_.method(); }
 
   [[nodiscard]] bool is_unary() const noexcept override { return method_.kind() == SY_GRPC_UNARY; }
 
@@ -103,6 +107,7 @@ private:
   sy_status send(sy_bytes message, sy_grpc_sent sent, void* context);
   sy_status receive(sy_grpc_received received, void* context);
   void finish(const sy_grpc_status& status, sy_bytes message, sy_grpc_metadata trailers);
+  void tell_breach(std::string_view what) const;
 
   // What gRPC says.
   void has_read(bool ok);
@@ -150,6 +155,12 @@ private:
   int looks_ = 0; ///< of cut_if_stuck(), since something was taken
   /// Operations that have not completed, of which the end is one from the beginning, and the start.
   std::atomic<std::uint32_t> holds_{3};
+
+  // How often a thread of the queue has come to it, first in start(), and has left it.
+  std::atomic<std::uint32_t> entered_{1};
+  std::atomic<std::uint32_t> left_{0};
+  std::uint32_t entered_seen_ = 0; ///< by holds_a_thread(), and since when
+  std::chrono::nanoseconds seen_at_{};
 
   grpc_byte_buffer* request_ = nullptr; ///< what gRPC has received last
   sy_grpc_received received_ = nullptr;

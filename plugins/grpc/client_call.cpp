@@ -161,6 +161,7 @@ sy_status ClientCall::finish_sending() {
 }
 
 sy_status ClientCall::receive(sy_grpc_received received, void* context) {
+  if (received == nullptr) return SY_INVALID;
   const std::lock_guard lock{mutex_};
   if (ending_ || cancelled_) return SY_CANCELLED;
   if (receive_) return SY_BUSY;

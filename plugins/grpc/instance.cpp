@@ -23,6 +23,9 @@ namespace {
 // for 10 s.
 constexpr std::chrono::seconds kFinishLimit{5};
 
+// A service that has kept a thread for so long hangs.
+constexpr std::chrono::seconds kThreadLimit{5};
+
 // How often a drain looks whether connections that were handed over have ended.
 constexpr std::chrono::milliseconds kLookInterval{100};
 
@@ -204,6 +207,17 @@ sy_status Instance::hand_over(
   metrics_.connection_handed_over();
   server.serve(descriptor.descriptor);
   return SY_OK;
+}
+
+void Instance::health() {
+  const std::chrono::nanoseconds now{loops_api_.now(host_.get())};
+  const auto method = live_calls_.hanging(now, kThreadLimit);
+  if (method.empty()) return;
+  throw Failure{
+      SY_TIMED_OUT,
+      "the service of " + method +
+          " does not return, and other calls wait for its thread: roll its plugin back, then swap "
+          "this one, which gives it new threads"};
 }
 
 // ---- the end

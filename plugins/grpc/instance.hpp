@@ -43,6 +43,10 @@ public:
   static void check_config(std::string_view config);
   void start();
   [[nodiscard]] sy_status serve(std::uint32_t protocol, switchyard::Connection& offered);
+
+  /// Throws Failure while a service keeps one of the threads that run all calls.
+  void health();
+
   void drain(std::chrono::nanoseconds deadline, DrainDone done);
   void abort_all();
 

@@ -59,4 +59,15 @@ void LiveCalls::cut(const sy_registration* registration) {
   }
 }
 
+std::string LiveCalls::hanging(std::chrono::nanoseconds now, std::chrono::nanoseconds limit) {
+  std::string method;
+  for (auto& shard : shards_) {
+    const std::lock_guard lock{shard.mutex};
+    for (auto& call : shard.calls) {
+      if (call.holds_a_thread(now) >= limit) method = call.method();
+    }
+  }
+  return method;
+}
+
 } // namespace switchyard::grpc

@@ -10,10 +10,12 @@
 #include <cstdint>
 #include <mutex>
 #include <optional>
+#include <string>
+#include <string_view>
 
 namespace switchyard::grpc {
 
-/// A call as far as a drain is concerned: something that can be asked to end.
+/// A call as far as a drain and health() are concerned: it can be asked to end, and looked at.
 class LiveCall : public boost::intrusive::list_base_hook<
                      boost::intrusive::link_mode<boost::intrusive::safe_link>> {
 public:
@@ -30,6 +32,14 @@ public:
 
   /// Ends it for its client, as UNAVAILABLE; its service finds it cancelled.
   virtual void cut() noexcept = 0;
+
+  /// For how long one thread has been busy with it without a break, as far as calls of this show:
+  /// the first gives 0. One thread at a time.
+  [[nodiscard]] virtual std::chrono::nanoseconds
+  holds_a_thread(std::chrono::nanoseconds now) noexcept = 0;
+
+  /// "/package.Service/Method"
+  [[nodiscard]] virtual std::string_view method() const noexcept = 0;
 
   [[nodiscard]] virtual bool is_unary() const noexcept = 0;
 
@@ -64,6 +74,10 @@ public:
 
   /// Cuts the calls through `registration`.
   void cut(const sy_registration* registration);
+
+  /// The method of one that has held a thread for `limit`, as LiveCall::holds_a_thread() sees it;
+  /// else empty.
+  [[nodiscard]] std::string hanging(std::chrono::nanoseconds now, std::chrono::nanoseconds limit);
 
 private:
   template <class Matches>

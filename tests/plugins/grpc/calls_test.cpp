@@ -336,6 +336,7 @@ TEST_F(GrpcCalls, StreamsFromTheClient) {
   ASSERT_EQ(call->api->receive(call, &Operation::received, &receiving), SY_OK);
   EXPECT_EQ(receiving.wait().message, "one");
   EXPECT_EQ(call->api->send(call, {}, nullptr, nullptr), SY_UNSUPPORTED);
+  EXPECT_EQ(call->api->receive(call, nullptr, nullptr), SY_INVALID);
   ASSERT_TRUE(write(*stream, "two"));
   ASSERT_EQ(call->api->receive(call, &Operation::received, &receiving), SY_OK);
   EXPECT_EQ(receiving.wait().message, "two");
@@ -553,6 +554,44 @@ TEST_F(GrpcCalls, NeedsARequestForAUnaryCall) {
   const auto status = stream->Finish();
   EXPECT_EQ(status.error_code(), StatusCode::UNIMPLEMENTED) << status.error_message();
   EXPECT_EQ(service.told(), 0u);
+}
+
+TEST_F(GrpcCalls, IsNotWellWhileAServiceKeepsItsThread) {
+  const auto health_after = [this](std::uint64_t seconds) {
+    advance(seconds * kSecond);
+    return plugin->health(instance, &error);
+  };
+  auto waits = client->begin(kUnary, "its method has returned");
+  auto* const harmless = service.take().call;
+  std::promise<void> gate;
+  service.inside([opened = gate.get_future().share()](sy_grpc_call*) { opened.wait(); });
+  auto hangs = client->begin(kUnary, "");
+  auto* const call = service.take().call;
+
+  EXPECT_EQ(health_after(0), SY_OK);
+  EXPECT_EQ(health_after(4), SY_OK);
+  EXPECT_EQ(health_after(1), SY_TIMED_OUT);
+  EXPECT_THAT(error.text, testing::HasSubstr("the service of " + kUnary + " does not return"));
+
+  gate.set_value();
+  finish(call, SY_GRPC_OK);
+  EXPECT_TRUE(hangs.get().status.ok());
+  static_cast<void>(service.ended(1));
+  EXPECT_EQ(health_after(0), SY_OK);
+  finish(harmless, SY_GRPC_OK);
+  EXPECT_TRUE(waits.get().status.ok());
+}
+
+TEST_F(GrpcCalls, OutlivesAServiceThatFinishesWrongly) {
+  service.inside([](sy_grpc_call* call) {
+    finish(call, SY_GRPC_NOT_FOUND, "and it does not return here");
+    finish(call, SY_GRPC_OK);
+  });
+  EXPECT_EQ(client->call(kUnary, "").status.error_code(), StatusCode::NOT_FOUND);
+  service.inside([](sy_grpc_call* call) { call->api->finish(call, nullptr, {}, {}); });
+  EXPECT_EQ(client->call(kUnary, "").status.error_code(), StatusCode::INTERNAL);
+  for (const std::string breach : {"was called twice", "was given no status"})
+    EXPECT_THAT(host.lines(), Contains(testing::HasSubstr(breach + " method=" + kUnary)));
 }
 
 TEST_F(GrpcCalls, TakesAnswersFromManyThreads) {

@@ -42,12 +42,20 @@ Service::Service() {
         .context = nullptr,
         .call = [](void* context, sy_grpc_call* call, sy_bytes message) {
           auto& self = *static_cast<Service*>(context);
-          const std::lock_guard lock{self.mutex_};
+          std::unique_lock lock{self.mutex_};
           self.begun_.push_back({call, copy(message)});
           self.changed_.notify_all();
+          const auto act = self.act_;
+          lock.unlock();
+          if (act) act(call);
         }};
     pointers_[at] = &methods_[at];
   }
+}
+
+void Service::inside(std::function<void(sy_grpc_call*)> act) {
+  const std::lock_guard lock{mutex_};
+  act_ = std::move(act);
 }
 
 Service::Begun Service::take() {

@@ -5,6 +5,7 @@
 
 #include <condition_variable>
 #include <deque>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -56,6 +57,9 @@ public:
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;
 
+  /// What each method does from now on, once its call can be taken.
+  void inside(std::function<void(sy_grpc_call*)> act);
+
   /// The oldest call that was not taken yet; waits for one.
   [[nodiscard]] Begun take();
 
@@ -78,6 +82,7 @@ private:
   const sy_grpc_method* pointers_[4];
   std::mutex mutex_;
   std::condition_variable changed_;
+  std::function<void(sy_grpc_call*)> act_;
   std::deque<Begun> begun_;
   std::vector<sy_grpc_call*> cancelled_;
   std::vector<sy_grpc_call*> ended_;

@@ -49,7 +49,8 @@ typedef struct sy_grpc_stream_api {
   /* No message follows; not while a send is in flight. */
   sy_status (*finish_sending)(sy_grpc_stream* stream);
 
-  /* Asks for the next message, also for the one answer of a unary or client-streaming method. */
+  /* Asks for the next message, also for the one answer of a unary or client-streaming method.
+   * SY_INVALID without `received`. */
   sy_status (*receive)(sy_grpc_stream* stream, sy_grpc_received received, void* context);
 
   /* Ends the call early: `ended` gets SY_GRPC_CANCELLED unless it has ended already. */

@@ -47,12 +47,12 @@ typedef struct sy_grpc_call_api {
   sy_status (*send)(sy_grpc_call* call, sy_bytes message, sy_grpc_sent sent, void* context);
 
   /* Asks for the next message of a client-streaming or bidirectional method. What is not asked for
-   * waits at the client. */
+   * waits at the client. SY_INVALID without `received`. */
   sy_status (*receive)(sy_grpc_call* call, sy_grpc_received received, void* context);
 
   /* Ends the call, exactly once. `message`, the answer of a unary or client-streaming method, is
    * sent first when the code is SY_GRPC_OK and ignored for the other kinds; a send in flight goes
-   * out before it. Everything is copied. `trailers` may have count 0. */
+   * out before it. Everything is copied. `status` is not NULL; `trailers` may have count 0. */
   void (*finish)(
       sy_grpc_call* call,
       const sy_grpc_status* status,
