@@ -549,6 +549,18 @@ class Catalog(Clustered):
             follower.server.signal(signal.SIGTERM)
             self.assertIn(waits.result(timeout=15)[0], ("", "No cluster leader"))
 
+    def test_nor_does_the_version_before_after_a_swap(self):
+        members = self.cluster(2, catalog={"rpc_hold_timeout": "60s"})
+        leader = self.leader_of(members)
+        follower = next(member for member in members if member is not leader)
+        leader.kill()
+        until(lambda: self.ask(follower, "Status.Leader", {}) == b"", "nobody leads")
+        with wire.dial(follower.server.address) as waits:
+            wire.send(waits, bytes([wire.RPC]) + wire.request(1, "KVS.Get", pack({"Key": "any"})))
+            command("plugin", "swap", "catalog", "--socket", follower.server.socket)
+            follower.server.signal(signal.SIGTERM)
+            self.assertEqual(decode(waits.recv(4096))[0]["Error"], b"No cluster leader")
+
     def test_a_watch_that_was_forwarded_does_not_keep_a_netrpc_that_is_taken_back(self):
         members = self.cluster(2)
         leader = self.leader_of(members)

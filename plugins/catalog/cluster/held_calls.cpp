@@ -1,6 +1,7 @@
 #include <plugins/catalog/cluster/held_calls.hpp>
 #include <proto/consul/query.hpp>
 
+#include <array>
 #include <utility>
 
 namespace switchyard::catalog {
@@ -64,6 +65,11 @@ void HeldCalls::pass(const CallPointer& call, std::span<const std::byte> body) {
 bool HeldCalls::invoke(
     std::string_view method, std::span<const std::byte> body, NetrpcInvoker::Done done) {
   return netrpc_.invoke(method, body, Counted{outstanding_.begin(), std::move(done)}) == SY_OK;
+}
+
+bool HeldCalls::netrpc_drains() const {
+  static constexpr std::array kEmptyMap{std::byte{0x80}};
+  return netrpc_.invoke("Status.Ping", kEmptyMap, [](const NetrpcOutcome&) {}) == SY_CANCELLED;
 }
 
 } // namespace switchyard::catalog

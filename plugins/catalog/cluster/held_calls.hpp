@@ -39,6 +39,9 @@ public:
   /// inside; false, and it does not come, when nobody can be called.
   bool invoke(std::string_view method, std::span<const std::byte> body, NetrpcInvoker::Done done);
 
+  /// Whether netrpc takes no call any more: the server ends, or has lost that plugin.
+  [[nodiscard]] bool netrpc_drains() const;
+
 private:
   void pass(const CallPointer& call, std::span<const std::byte> body);
 
