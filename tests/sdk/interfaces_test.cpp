@@ -6,10 +6,13 @@
 #include <gtest/gtest.h>
 #include <tests/peer/fake_host.hpp>
 
+#include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace switchyard {
@@ -260,6 +263,17 @@ TEST(NetrpcInvoker, KeepsWhomItIsToTellUntilTheCallHasEnded) {
   }
   EXPECT_EQ(*replied, body.size());
   EXPECT_THAT(fake.lines(), ElementsAre("no such thing"));
+}
+
+TEST(NetrpcInvoker, OutlivesItsCalls) {
+  FakeHost fake;
+  fake.offer(SY_INTERFACES, &Invoked::kInterfaces);
+  std::optional<NetrpcInvoker> invoker{Host{fake.get()}};
+  std::atomic<bool> told = false;
+  ASSERT_EQ(invoker->invoke("Example.Do", {}, [&](const NetrpcOutcome&) { told = true; }), SY_OK);
+  const std::jthread provider{[] { Invoked::answer(""); }};
+  invoker.reset();
+  EXPECT_TRUE(told);
 }
 
 } // namespace

@@ -1,12 +1,12 @@
 #pragma once
 
 #include <switchyard/interfaces.hpp>
+#include <switchyard/outstanding.hpp>
 #include <switchyard/raft/restore.h>
 #include <switchyard/workers.hpp>
 
 #include <plugins/catalog/archive/line.hpp>
 #include <plugins/catalog/archive/state_file.hpp>
-#include <plugins/catalog/cluster/outstanding.hpp>
 #include <plugins/catalog/server.hpp>
 
 #include <atomic>

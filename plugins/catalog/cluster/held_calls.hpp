@@ -1,8 +1,8 @@
 #pragma once
 
 #include <switchyard/netrpc/invoker.hpp>
+#include <switchyard/outstanding.hpp>
 
-#include <plugins/catalog/cluster/outstanding.hpp>
 #include <plugins/catalog/query/call.hpp>
 
 #include <mutex>

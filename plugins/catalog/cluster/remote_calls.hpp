@@ -3,8 +3,7 @@
 #include <switchyard/bytes.hpp>
 #include <switchyard/interfaces.hpp>
 #include <switchyard/netrpc/client.h>
-
-#include <plugins/catalog/cluster/outstanding.hpp>
+#include <switchyard/outstanding.hpp>
 
 #include <chrono>
 #include <functional>

@@ -2,11 +2,11 @@
 
 #include <switchyard/interfaces.hpp>
 #include <switchyard/netrpc/client.h>
+#include <switchyard/outstanding.hpp>
 #include <switchyard/raft/consensus.hpp>
 #include <switchyard/workers.hpp>
 
 #include <plugins/catalog/cluster/leadership.hpp>
-#include <plugins/catalog/cluster/outstanding.hpp>
 #include <plugins/catalog/metrics.hpp>
 #include <plugins/catalog/query/call.hpp>
 

@@ -88,6 +88,9 @@ class CatalogState {
 public:
   explicit CatalogState(const Host& host) : host_{host}, handle_{host, SY_CATALOG_STATE} {}
 
+  /// As that of RaftConsensus, it waits for what has been proposed.
+  ~CatalogState() { outstanding_.wait(); }
+
   /// Shows the state now to `look(const CatalogReader&)`, inside the call. SY_AGAIN or SY_REVOKED:
   /// there is none now, or a swap has ended `look` half way. Throws Failure for what `look` throws
   /// otherwise. Not on a loop, where endpoints are called: it reads the disk.
@@ -118,15 +121,17 @@ public:
       RaftOutcome::Done done) const {
     const auto catalog = handle_.lease();
     if (!catalog) return SY_REVOKED;
-    return begin_raft_call(host_, std::move(done), [&](sy_raft_done ended, void* context) {
+    const auto call = [&](sy_raft_done ended, void* context) {
       const auto limit = static_cast<std::uint64_t>(timeout.count());
       return catalog->propose(catalog.provider(), type, to_c(command), limit, ended, context);
-    });
+    };
+    return begin_raft_call(host_, std::move(done), call, outstanding_.begin());
   }
 
 private:
   Host host_;
   InterfaceHandle<sy_catalog_state> handle_;
+  mutable Outstanding outstanding_;
 };
 
 /// Tells `observer.changed(std::uint64_t index, bool leads)` of changes as sy_catalog_observer

@@ -2,6 +2,7 @@
 
 #include <switchyard/interfaces.hpp>
 #include <switchyard/netrpc/endpoints.h>
+#include <switchyard/outstanding.hpp>
 
 #include <cstddef>
 #include <functional>
@@ -28,13 +29,17 @@ public:
 
   explicit NetrpcInvoker(const Host& host) : host_{host}, handle_{host, SY_NETRPC_ENDPOINTS} {}
 
+  /// Returns when all have been told: their `done` would run code that has gone. As a member it
+  /// stands behind what they use.
+  ~NetrpcInvoker() { outstanding_.wait(); }
+
   /// `method` is "Service.Method", `body` one msgpack object. Unless SY_OK, `done` is not told.
   /// SY_NOT_FOUND: nobody answers that; SY_CANCELLED: netrpc drains; SY_REVOKED: there is none.
   [[nodiscard]] sy_status
   invoke(std::string_view method, std::span<const std::byte> body, Done done) const {
     const auto netrpc = handle_.lease();
     if (!netrpc) return SY_REVOKED;
-    auto pending = std::make_unique<Pending>(Pending{host_, std::move(done)});
+    auto pending = std::make_unique<Pending>(Pending{outstanding_.begin(), host_, std::move(done)});
     const auto status =
         netrpc->invoke(netrpc.provider(), to_c(method), to_c(body), &ended, pending.get());
     if (status == SY_OK) static_cast<void>(pending.release());
@@ -43,6 +48,7 @@ public:
 
 private:
   struct Pending {
+    Outstanding::Token token; ///< goes last
     Host host;
     Done done;
   };
@@ -54,6 +60,7 @@ private:
 
   Host host_;
   InterfaceHandle<sy_netrpc_endpoints> handle_;
+  mutable Outstanding outstanding_;
 };
 
 } // namespace switchyard

@@ -24,6 +24,10 @@ public:
 
   explicit RaftConsensus(const Host& host) : host_{host}, handle_{host, SY_RAFT_CONSENSUS} {}
 
+  /// Returns when all have been told: their `done` would run code that has gone. As a member it
+  /// stands behind what they use.
+  ~RaftConsensus() { outstanding_.wait(); }
+
   sy_status
   propose(std::span<const std::byte> command, std::chrono::nanoseconds timeout, Done done) const {
     return begin(std::move(done), [&](const auto& raft, auto ended, void* context) {
@@ -93,13 +97,15 @@ private:
   sy_status begin(Done done, Start start) const {
     const auto raft = handle_.lease();
     if (!raft) return SY_REVOKED;
-    return begin_raft_call(host_, std::move(done), [&](sy_raft_done ended, void* context) {
+    const auto call = [&](sy_raft_done ended, void* context) {
       return start(raft, ended, context);
-    });
+    };
+    return begin_raft_call(host_, std::move(done), call, outstanding_.begin());
   }
 
   Host host_;
   InterfaceHandle<sy_raft_consensus> handle_;
+  mutable Outstanding outstanding_;
 };
 
 /// A class as the state machine of the replicated log, registered as long as this object lives.

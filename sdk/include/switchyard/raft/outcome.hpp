@@ -1,6 +1,7 @@
 #pragma once
 
 #include <switchyard/host.hpp>
+#include <switchyard/outstanding.hpp>
 #include <switchyard/raft/consensus.h>
 
 #include <cstddef>
@@ -33,10 +34,13 @@ struct RaftOutcome {
 
 /// Lets `start(sy_raft_done, void* context)` begin a call that tells `done`, unless it returns
 /// anything but SY_OK. Its SY_CANCELLED is returned as SY_AGAIN: that call has not begun, while
-/// nobody knows what has become of one that ends so. Any thread.
+/// nobody knows what has become of one that ends so. `token` is kept until `done` has gone. Any
+/// thread.
 template <class Start>
-sy_status begin_raft_call(const Host& host, RaftOutcome::Done done, Start start) {
+sy_status begin_raft_call(
+    const Host& host, RaftOutcome::Done done, Start start, Outstanding::Token token = {}) {
   struct Pending {
+    Outstanding::Token token;
     Host host;
     RaftOutcome::Done done;
   };
@@ -51,7 +55,7 @@ sy_status begin_raft_call(const Host& host, RaftOutcome::Done done, Start start)
     if (error != nullptr) outcome.error = static_cast<const char*>(error->text);
     logged_at_boundary(pending->host, [&] { pending->done(outcome); });
   };
-  auto pending = std::make_unique<Pending>(Pending{host, std::move(done)});
+  auto pending = std::make_unique<Pending>(Pending{std::move(token), host, std::move(done)});
   const sy_status status = start(ended, pending.get());
   if (status == SY_OK) static_cast<void>(pending.release());
   return status == SY_CANCELLED ? SY_AGAIN : status;
