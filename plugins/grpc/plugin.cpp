@@ -33,7 +33,8 @@ sy_status call(
     const sy_grpc_events* events,
     void* context,
     sy_grpc_stream** stream) {
-  if (!SY_HAS(request, sy_grpc_request, timeout) || !SY_HAS(events, sy_grpc_events, ended)) {
+  if (!SY_HAS(request, sy_grpc_request, timeout) || !SY_HAS(events, sy_grpc_events, ended) ||
+      events->ended == nullptr) {
     return SY_INVALID;
   }
   return at_boundary(
@@ -46,7 +47,8 @@ sy_status unary(
     const sy_grpc_request* request,
     sy_grpc_answered answered,
     void* context) {
-  if (!SY_HAS(request, sy_grpc_request, timeout) || request->kind != SY_GRPC_UNARY) {
+  if (!SY_HAS(request, sy_grpc_request, timeout) || request->kind != SY_GRPC_UNARY ||
+      answered == nullptr) {
     return SY_INVALID;
   }
   return at_boundary([&] { return client(provider).unary(channel, *request, answered, context); });

@@ -13,6 +13,7 @@ Instance& instance(void* provider) {
 
 sy_status
 invoke(void* provider, sy_string method, sy_bytes body, sy_netrpc_done done, void* context) {
+  if (done == nullptr) return SY_INVALID;
   return at_boundary([&] { return instance(provider).invoke(view(method), body, done, context); });
 }
 
@@ -25,7 +26,7 @@ sy_status call(
     sy_netrpc_done done,
     void* context,
     sy_netrpc_invocation** invocation) {
-  if (!SY_HAS(request, sy_netrpc_request, timeout)) return SY_INVALID;
+  if (!SY_HAS(request, sy_netrpc_request, timeout) || done == nullptr) return SY_INVALID;
   return at_boundary([&] { return instance(provider).call(*request, done, context, invocation); });
 }
 

@@ -545,6 +545,10 @@ TEST_F(Outgoing, RefusesWhatIsNoCall) {
   asked = request("/test.Service/Bidi", {}, SY_GRPC_BIDIRECTIONAL);
   EXPECT_EQ(table->unary(instance, channel, &asked, &Answer::answered, &answer), SY_INVALID);
   asked = request("/test.Service/Unary");
+  EXPECT_EQ(table->unary(instance, channel, &asked, nullptr, nullptr), SY_INVALID);
+  sy_grpc_events unheard{};
+  unheard.struct_size = sizeof unheard;
+  EXPECT_EQ(table->call(instance, channel, &asked, &unheard, nullptr, nullptr), SY_INVALID);
   const sy_grpc_metadata_entry reserved[] = {{text("grpc-timeout"), bytes("1S")}};
   asked.metadata = {reserved, 1};
   EXPECT_EQ(table->unary(instance, channel, &asked, &Answer::answered, &answer), SY_INVALID);

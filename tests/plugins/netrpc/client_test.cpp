@@ -528,6 +528,7 @@ TEST_F(NetrpcClient, ClosesASessionThatIsNotUsed) {
 TEST_F(NetrpcClient, RefusesARequestThatSaysTooLittle) {
   Asked asked;
   const auto good = to("127.0.0.1:8300", "Status.Ping");
+  EXPECT_EQ(client().call(instance, &good, nullptr, nullptr, nullptr), SY_INVALID);
   auto bad = good;
   bad.address = text("");
   const auto refused = [&] {

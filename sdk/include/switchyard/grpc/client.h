@@ -104,7 +104,8 @@ typedef struct sy_grpc_client {
   void (*close)(void* provider, sy_grpc_channel* channel);
 
   /* Starts a call; everything in `request` is copied, `events` stays valid until `ended`.
-   * SY_REVOKED: the channel is not of this provider, open it anew. [any thread] */
+   * SY_INVALID without `ended`. SY_REVOKED: the channel is not of this provider, open it anew.
+   * [any thread] */
   sy_status (*call)(
       void* provider,
       sy_grpc_channel* channel,
@@ -113,7 +114,7 @@ typedef struct sy_grpc_client {
       void* context,
       sy_grpc_stream** stream);
 
-  /* Calls a unary method. SY_REVOKED as for `call`. [any thread] */
+  /* Calls a unary method. SY_INVALID without `answered`; SY_REVOKED as for `call`. [any thread] */
   sy_status (*unary)(
       void* provider,
       sy_grpc_channel* channel,

@@ -35,7 +35,8 @@ typedef struct sy_netrpc_client {
 
   /* Starts a call; everything in `request` is copied. `done` is called exactly once, never from
    * inside: SY_OK with the server's error text or reply; otherwise the call did not come to an
-   * answer, and after SY_REFUSED nothing of it was sent. [any thread] */
+   * answer, and after SY_REFUSED nothing of it was sent. SY_INVALID without `done`; `invocation`
+   * may be NULL. [any thread] */
   sy_status (*call)(
       void* provider,
       const sy_netrpc_request* request,

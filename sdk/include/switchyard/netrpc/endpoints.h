@@ -69,7 +69,8 @@ typedef struct sy_netrpc_endpoints {
   sy_registrar registrar;
 
   /* Calls a registered method in this process; `done` is called exactly once, perhaps from inside.
-   * SY_NOT_FOUND, without calling `done`, when no endpoint has that name. [any thread] */
+   * SY_NOT_FOUND, without calling `done`, when no endpoint has that name; SY_INVALID without
+   * `done`. [any thread] */
   sy_status (*invoke)(
       void* provider, sy_string method, sy_bytes body, sy_netrpc_done done, void* context);
 } sy_netrpc_endpoints;
