@@ -19,6 +19,11 @@ std::string_view error_text(std::string_view text) noexcept {
   return text.empty() ? "unknown error" : text;
 }
 
+void tell_second_answer(const Host& host, std::string_view method) {
+  host.log(
+      SY_LOG_ERROR, "an endpoint breaks the ABI: it answers twice method=" + std::string{method});
+}
+
 const sy_netrpc_call_api Call::kApi = {
     .struct_size = sizeof(sy_netrpc_call_api),
     .reserved = 0,
@@ -56,7 +61,7 @@ bool Call::run(std::string_view method, sy_bytes body) {
     return true;
   }
   loop_.calling = nullptr;
-  method_ = method;
+  running_method_ = method_ = method;
   size_ = body.size;
   loop_.keep(*this);
   let_go();
@@ -85,6 +90,7 @@ void Call::orphan(std::shared_ptr<Orphans> orphans) {
 }
 
 void Call::answer(Verdict verdict, sy_bytes content) {
+  if (answered_.exchange(true)) return tell_second_answer(loop_.host, running_method_);
   // An error text is an answer like any. Who was asked to end may well drop the call.
   endpoint_.answered(verdict == Verdict::Drop && !needs_no_cancel_);
   if (loop_.is_current() && loop_.calling == this) {

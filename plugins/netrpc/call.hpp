@@ -1,5 +1,6 @@
 #pragma once
 
+#include <switchyard/host.hpp>
 #include <switchyard/netrpc/endpoints.h>
 
 #include <plugins/netrpc/endpoint_table.hpp>
@@ -38,6 +39,10 @@ struct Answer {
 
 /// The same of a failure: without a text it would be taken for a success.
 [[nodiscard]] std::string_view error_text(std::string_view text) noexcept;
+
+/// Logs that an endpoint has answered twice. Only inside of its function is the call sure to be
+/// there for that; a crash would be held against this plugin.
+void tell_second_answer(const Host& host, std::string_view method);
 
 /// One request from the wire on its way through its endpoint. It is answered on any thread; what
 /// becomes of the answer is decided on its loop, where it ends.
@@ -87,8 +92,9 @@ private:
   std::atomic<int> keepers_ = 3;
   const std::string remote_;
   std::string method_;
-  std::string_view running_method_;           ///< while run() is on the stack
+  std::string_view running_method_;           ///< method_, once run() has returned
   std::atomic<bool> needs_no_cancel_ = false; ///< it has had one, or is answered
+  std::atomic<bool> answered_ = false;
   std::atomic<bool> awaited_ = true;
   std::size_t size_ = 0;
   std::shared_ptr<Orphans> orphans_;

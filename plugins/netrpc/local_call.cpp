@@ -28,9 +28,15 @@ const sy_netrpc_call_api LocalCall::kApi = {
     .awaited = [](sy_netrpc_call*) { return std::uint32_t{1}; },
 };
 
-LocalCall::LocalCall(LocalCalls& calls, EndpointUse endpoint, sy_netrpc_done done, void* context)
+LocalCall::LocalCall(
+    LocalCalls& calls,
+    std::string_view method,
+    EndpointUse endpoint,
+    sy_netrpc_done done,
+    void* context)
     : sy_netrpc_call{&kApi},
       calls_{calls},
+      method_{method},
       endpoint_{std::move(endpoint)},
       done_{done},
       context_{context} {}
@@ -46,8 +52,9 @@ void LocalCall::fail(std::string_view text) {
 
 void LocalCall::answer(sy_status status, sy_string error, sy_bytes reply) {
   const Visitors::Inside inside{calls_.answering_};
+  if ((state_.fetch_or(kAnswered) & kAnswered) != 0)
+    return tell_second_answer(calls_.host_, method_);
   const boost::intrusive_ptr<LocalCall> last{this, false};
-  state_.fetch_or(kAnswered);
   call_back(calls_.host_, [&] { done_(context_, status, error, reply); });
   calls_.answered(*this);
 }
@@ -67,7 +74,7 @@ sy_status LocalCalls::invoke(
   {
     const std::lock_guard lock{mutex_};
     if (closed_) return SY_CANCELLED;
-    call = new LocalCall{*this, std::move(endpoint), done, context};
+    call = new LocalCall{*this, method, std::move(endpoint), done, context};
     open_.push_back(*call);
     ++alive_;
   }

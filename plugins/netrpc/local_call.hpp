@@ -15,6 +15,8 @@
 #include <cstdint>
 #include <functional>
 #include <mutex>
+#include <string>
+#include <string_view>
 
 namespace switchyard::netrpc {
 
@@ -26,7 +28,12 @@ class LocalCall final : public sy_netrpc_call,
                         public boost::intrusive::list_base_hook<
                             boost::intrusive::link_mode<boost::intrusive::safe_link>> {
 public:
-  LocalCall(LocalCalls& calls, EndpointUse endpoint, sy_netrpc_done done, void* context);
+  LocalCall(
+      LocalCalls& calls,
+      std::string_view method,
+      EndpointUse endpoint,
+      sy_netrpc_done done,
+      void* context);
   ~LocalCall();
   LocalCall(const LocalCall&) = delete;
   LocalCall& operator=(const LocalCall&) = delete;
@@ -60,6 +67,7 @@ private:
   }
 
   LocalCalls& calls_;
+  const std::string method_;
   EndpointUse endpoint_;
   const sy_netrpc_done done_;
   void* const context_;

@@ -150,6 +150,27 @@ TEST_F(NetrpcEndpoints, SayInProcessWhatTheWireWouldOfEmptyAnswers) {
   EXPECT_EQ(done[1].error, "unknown error");
 }
 
+TEST_F(NetrpcEndpoints, ThatAnswerTwiceAreHeardOnceAndNamed) {
+  Endpoint endpoint;
+  auto entry = endpoint.entry();
+  entry.call = [](void*, sy_netrpc_call* call, sy_bytes body) {
+    call->api->fail(call, text("and it does not return here"));
+    call->api->reply(call, body);
+  };
+  std::string why;
+  ASSERT_EQ(journal.add(endpoints().registrar, instance, "A.B", &entry, sizeof entry, &why), SY_OK);
+  EXPECT_EQ(ask("A.B"), failure(1, "A.B", "and it does not return here"));
+  Done done;
+  EXPECT_EQ(invoke("A.B", "\x80", done), SY_OK);
+  EXPECT_EQ(done.times, 1);
+  EXPECT_THAT(host.lines(), testing::Contains(testing::HasSubstr("twice method=A.B")).Times(2));
+}
+
+TEST_F(NetrpcEndpoints, AreNotCalledInProcessForNobody) {
+  EXPECT_EQ(
+      endpoints().invoke(instance, text("Status.Ping"), {"\x80", 1}, nullptr, nullptr), SY_INVALID);
+}
+
 TEST_F(NetrpcEndpoints, ThatAreMissingAreNotFoundInProcess) {
   Endpoint sign;
   offer("AutoEncrypt.Sign", sign, SY_NETRPC_INSECURE);
