@@ -66,6 +66,25 @@ void foresee_untried(ReloadDraft& draft) {
   }
 }
 
+/// A plugin may tell others where to come, as raft does by its `address`. Their connections go on,
+/// so that nothing shows at once.
+void foresee_closed_ports(ReloadDraft& draft) {
+  const auto port_of = [](const ListenerConfig& listener) {
+    return listener.address.substr(listener.address.rfind(':'));
+  };
+  for (const auto& listener : draft.config().listeners) {
+    const auto port = port_of(listener);
+    if (port == ":0" || std::ranges::count(draft.next.listeners, port, port_of) != 0) continue;
+    for (const auto& plugin : draft.next.plugins) {
+      if (plugin.config.find(port + '"') == std::string::npos) continue;
+      draft.warn(
+          "no listener has " + listener.address + " any more, and the config of plugin " +
+          plugin.name +
+          " still names that port: if it sends others there, they will not reach this server");
+    }
+  }
+}
+
 /// What the flip would say of plugins that keep their version, and so the one before it.
 void foresee_ways_back(ReloadDraft& draft) {
   for (const auto& wanted : draft.next.plugins) {
@@ -88,6 +107,7 @@ ReloadFault plan_reload(ReloadDraft& draft) {
   for (auto& doubt : doubts(draft.next)) {
     if (std::ranges::find(told, doubt) == told.end()) draft.warn(std::move(doubt));
   }
+  foresee_closed_ports(draft);
   std::vector<const Instance*> all;
   for (const auto& fresh : draft.fresh)
     all.push_back(fresh.generation);

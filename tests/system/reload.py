@@ -279,6 +279,15 @@ class Follows(Reload):
         self.assertEqual(self.listening(server), kept)
         self.pings(server.address)
 
+    def test_a_port_that_is_closed_while_a_plugin_names_it_is_told(self):
+        server = self.start()
+        address = "127.0.0.1:%d" % server.address[1]
+        plugins = {"echo": {"library": "echo.so", "config": {"greeting": address}}}
+        for listener, told in ({"name": "own", "address": address}, False), ({"name": "own", "address": "127.0.0.2:0"}, True):
+            self.write(server, listeners=[listener], plugins=plugins)
+            said = command("reload", "--socket", server.socket)
+            self.assertEqual(f"no listener has {address} any more, and the config of plugin echo" in said, told, said)
+
     def test_connections_that_wait_in_the_queue_of_a_listener(self):
         server = self.start()
         self.write(server, listeners=[LISTENER, {"name": "second", "address": "127.0.0.1:0"}])
