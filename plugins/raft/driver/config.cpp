@@ -56,6 +56,7 @@ void read_times(settings::Table& table, Config& config) {
   table.read("commit_timeout", core.commit_timeout, kShortest, kLongest);
   table.read("io_timeout", config.io_timeout, kShortest, kLongest);
   config.node.write_limit = config.io_timeout;
+  config.node.apply_limit = 3 * config.io_timeout;
   if (core.election_timeout < core.heartbeat_timeout)
     table.refuse("election_timeout", "at least heartbeat_timeout");
   if (core.lease_timeout > core.heartbeat_timeout)

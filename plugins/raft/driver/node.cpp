@@ -493,6 +493,12 @@ void Node::health() {
   const std::lock_guard lock{mutex_};
   if (!disk_error_.empty()) throw Failure{SY_INTERNAL, disk_error_};
   if (disk_stands_still()) throw Failure{SY_TIMED_OUT, kDiskStandsStill};
+  if (machine_stands_still()) {
+    throw Failure{
+        SY_TIMED_OUT,
+        "the state machine has not returned from a batch for three io_timeout, and nothing is "
+        "applied meanwhile: if it hangs, roll its plugin back and restart the server"};
+  }
   if (!machine_error_.empty())
     throw Failure{SY_INTERNAL, "nothing more is applied: " + machine_error_};
   if (!snapshot_error_.empty()) throw Failure{SY_INTERNAL, snapshot_error_};

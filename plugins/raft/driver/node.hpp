@@ -28,6 +28,7 @@ struct NodeSettings {
   std::uint64_t snapshot_bytes = 128U << 20; ///< bounds both: see log_allowance()
   std::uint64_t entry_bytes_max = 64U << 20;
   std::chrono::nanoseconds write_limit = std::chrono::seconds{10}; ///< then the disk stands still
+  std::chrono::nanoseconds apply_limit = std::chrono::seconds{30}; ///< and the state machine
   /// How long quiet() waits for the disk and for the state machine; the host waits for 10 s.
   std::chrono::nanoseconds quiet_limit = std::chrono::seconds{4};
   /// Of one sync before a hand-over: opening the directory takes some six, within those 10 s too.
@@ -337,6 +338,7 @@ private:
   void apply_some(std::unique_lock<std::mutex>& lock);
   void machine_failed(std::string text);
   [[nodiscard]] std::uint64_t silence() const; ///< sy_raft_state.last_contact; under the lock
+  [[nodiscard]] bool machine_stands_still() const;
   void give_way();
   void tell_leadership(std::unique_lock<std::mutex>& lock);
   void machine_has(std::optional<std::uint64_t> applied, std::uint64_t restored);
@@ -400,6 +402,7 @@ private:
 
   // The state machine.
   bool machine_runs_ = false;
+  std::optional<std::chrono::steady_clock::time_point> applies_since_; ///< a batch
   std::shared_ptr<const Machine> machine_;
   std::vector<std::shared_ptr<const Machine>> displaced_; ///< are to be told
   bool machine_placed_ = false;

@@ -258,6 +258,11 @@ void Node::machine_failed(std::string text) {
   give_way();
 }
 
+bool Node::machine_stands_still() const {
+  return applies_since_ &&
+         std::chrono::steady_clock::now() - *applies_since_ > settings_.apply_limit;
+}
+
 /// A leader that applies nothing lets every command time out: another one is to lead, if there is
 /// one. Not at once again, in case that no server can apply.
 void Node::give_way() {
@@ -267,7 +272,8 @@ void Node::give_way() {
   if (machine_) machine_seen_ = time;
   const auto machine_left =
       machine_seen_ && time > *machine_seen_ + kElectionsToReturn * settings_.core.election_timeout;
-  const auto applies_nothing = !machine_error_.empty() || machine_left || disk_stands_still();
+  const auto applies_nothing =
+      !machine_error_.empty() || machine_left || machine_stands_still() || disk_stands_still();
   if (!applies_nothing || leader_.role != Role::Leader || time < gives_way_after_) return;
   gives_way_after_ = time + kElections * settings_.core.election_timeout;
   static_cast<void>(loops_.post(kHome, [this] { leave([] {}); })); // which waits for no disk
@@ -323,6 +329,7 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
     machine_ = nullptr; // it is about to be unbound
     return;
   }
+  applies_since_ = std::chrono::steady_clock::now();
   lock.unlock();
 
   std::string error;
@@ -346,13 +353,14 @@ void Node::apply_some(std::unique_lock<std::mutex>& lock) {
   auto status = error.empty() ? SY_OK : SY_INTERNAL;
   if (status == SY_OK && !commands.empty()) {
     status = machine->apply(commands, cancelled_, results, error);
-    if (status == SY_CANCELLED) return lock.lock(); // whoever comes next begins at the same entry
-    metrics_.applied.add(static_cast<double>(commands.size()));
+    if (status != SY_CANCELLED) metrics_.applied.add(static_cast<double>(commands.size()));
   }
 
   Effects effects;
   effects.finished.reserve(commands.size());
   lock.lock();
+  applies_since_.reset();
+  if (status == SY_CANCELLED) return; // whoever comes next begins at the same entry
   if (status == SY_OK && machine_ == machine) {
     calls_.passed(applied_, effects.finished); // by a snapshot: they have no results here
     for (std::size_t i = 0; i < commands.size(); ++i) {

@@ -495,6 +495,28 @@ TEST_F(RaftTrouble, WaitsTwiceAsLongAfterASnapshotThatTheStateMachineHasNotReach
   EXPECT_THAT(commands_until_the_next(), testing::AnyOf(10, 11));
 }
 
+class RaftTroubleWithoutPatience : public RaftTrouble {
+protected:
+  [[nodiscard]] NodeSettings settings() const override {
+    auto impatient = RaftTrouble::settings();
+    impatient.apply_limit = {};
+    return impatient;
+  }
+};
+
+TEST_F(RaftTroubleWithoutPatience, IsNotWellWhileItsStateMachineDoesNotReturn) {
+  lead_with_one();
+  EXPECT_EQ(trouble(), "");
+  std::unique_lock busy{one.busy};
+  one.applies = false;
+  auto applied = begin_call(Call::Propose{"b", {}});
+  ASSERT_TRUE(comes([&] { return one.applies.load(); }));
+  EXPECT_THAT(trouble(), testing::HasSubstr("the state machine has not returned"));
+  busy.unlock();
+  EXPECT_EQ(applied.get().result, "2");
+  EXPECT_EQ(trouble(), "");
+}
+
 /// Commands that take 1000 bytes of the log, of which ten make `snapshot_bytes`.
 class RaftLargeCommands : public RaftTrouble {
 protected:
