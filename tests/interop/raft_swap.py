@@ -257,6 +257,17 @@ class Swap(unittest.TestCase):
                 until(lambda: node.exchange("sum").startswith("ok"), "it has caught up")
             self.check(cluster, load)
 
+    def test_one_that_does_not_read_the_snapshot_is_taken_back(self):
+        with self.cluster(1, swap={"window": "60s", "health_interval": "100ms"}) as cluster:
+            node = cluster.leader()
+            node.ask("apply set k v")
+            node.ask("snapshot")
+            other = self.version("raft_kv")
+            other.write_bytes(other.read_bytes().replace(b"KVT1", b"KVT2"))  # its format
+            self.swap(node, "raft_kv", other)
+            node.server.wait_for_line("swap rolled back .*it has not taken a snapshot")
+            until(lambda: node.exchange("apply set k w").startswith("ok"), "the one before goes on")
+
     def test_a_leader_without_a_state_machine_gives_way(self):
         with self.cluster() as cluster:
             leader = cluster.leader()

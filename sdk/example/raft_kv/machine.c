@@ -8,7 +8,7 @@ int kv_machine_init(kv_machine* machine, size_t padding) {
   machine->store = kv_store_create();
   machine->restored = NULL;
   machine->applied = machine->restored_index = 0;
-  machine->placed = machine->displaced = 0;
+  machine->placed = machine->displaced = machine->failed = 0;
   machine->padding = padding;
   return machine->store != NULL && pthread_mutex_init(&machine->mutex, NULL) == 0;
 }
@@ -45,6 +45,7 @@ static sy_status apply(
   for (size_t at = 0; at < count && status == SY_OK; ++at) {
     char* const result = kv_store_apply(machine->store, entries[at].data);
     if (result == NULL) {
+      machine->failed = 1;
       status = failed(error, SY_NO_MEMORY, "out of memory");
     } else {
       results->set(results, at, (sy_bytes){result, strlen(result)});
@@ -82,6 +83,10 @@ restore(void* context, uint64_t index, const sy_raft_source* source, sy_error* e
   machine->restored = NULL;
   machine->restored_index = index;
   const sy_status status = kv_store_read(source, &machine->restored);
+  pthread_mutex_lock(&machine->mutex);
+  /* One that is placed goes on from what it has. */
+  if (!machine->placed) machine->failed = status != SY_OK && status != SY_CANCELLED;
+  pthread_mutex_unlock(&machine->mutex);
   return status == SY_OK ? SY_OK : failed(error, status, "this is no snapshot of a raft_kv");
 }
 
@@ -105,6 +110,13 @@ static void placed(void* context, uint32_t is) {
   machine->placed = is != 0;
   machine->displaced = !is;
   pthread_mutex_unlock(&machine->mutex);
+}
+
+sy_status kv_machine_health(kv_machine* machine, sy_error* error) {
+  pthread_mutex_lock(&machine->mutex);
+  const int is_well = !machine->failed;
+  pthread_mutex_unlock(&machine->mutex);
+  return is_well ? SY_OK : failed(error, SY_INTERNAL, "it has not taken a snapshot or a command");
 }
 
 sy_status kv_machine_register(kv_machine* machine, const sy_host* host, sy_error* error) {

@@ -84,6 +84,10 @@ static sy_status nothing(sy_instance* instance, sy_error* error) {
   return SY_OK;
 }
 
+static sy_status health(sy_instance* instance, sy_error* error) {
+  return kv_machine_health(&instance->service.machine, error);
+}
+
 static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* connection) {
   (void)protocol;
   return kv_session_serve(&instance->service, connection);
@@ -132,7 +136,7 @@ SY_EXPORT const sy_plugin switchyard_plugin_v0 = {
     .start = &nothing,
     .activate = &nothing,
     .serve = &serve,
-    .health = &nothing,
+    .health = &health,
     .drain = &drain,
     .abort_all = &abort_all,
     .stop = &stop,
