@@ -268,7 +268,7 @@ TEST(NetrpcInvoker, KeepsWhomItIsToTellUntilTheCallHasEnded) {
 TEST(NetrpcInvoker, OutlivesItsCalls) {
   FakeHost fake;
   fake.offer(SY_INTERFACES, &Invoked::kInterfaces);
-  std::optional<NetrpcInvoker> invoker{Host{fake.get()}};
+  std::optional invoker{NetrpcInvoker{Host{fake.get()}}}; // moved
   std::atomic<bool> told = false;
   ASSERT_EQ(invoker->invoke("Example.Do", {}, [&](const NetrpcOutcome&) { told = true; }), SY_OK);
   const std::jthread provider{[] { Invoked::answer(""); }};

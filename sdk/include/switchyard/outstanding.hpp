@@ -3,6 +3,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
+#include <memory>
 #include <mutex>
 #include <utility>
 
@@ -62,6 +63,22 @@ private:
   std::mutex mutex_;
   std::condition_variable changed_;
   std::size_t count_ = 0;
+};
+
+/// An Outstanding that can be moved, and is waited for when it is destroyed, which is on control.
+class Awaited {
+public:
+  Awaited() = default;
+  Awaited(Awaited&&) noexcept = default;
+
+  ~Awaited() {
+    if (calls_) calls_->wait();
+  }
+
+  [[nodiscard]] Outstanding::Token begin() const { return calls_->begin(); }
+
+private:
+  std::unique_ptr<Outstanding> calls_ = std::make_unique<Outstanding>();
 };
 
 } // namespace switchyard

@@ -84,12 +84,11 @@ private:
 
 /// The replicated state. Made and destroyed on control; the manifest requires
 /// switchyard.catalog.state/1. Calls: any thread.
+/// Its destructor returns when every `done` has been told: as a member it stands behind what they
+/// use.
 class CatalogState {
 public:
   explicit CatalogState(const Host& host) : host_{host}, handle_{host, SY_CATALOG_STATE} {}
-
-  /// As that of RaftConsensus, it waits for what has been proposed.
-  ~CatalogState() { outstanding_.wait(); }
 
   /// Shows the state now to `look(const CatalogReader&)`, inside the call. SY_AGAIN or SY_REVOKED:
   /// there is none now, or a swap has ended `look` half way. Throws Failure for what `look` throws
@@ -131,7 +130,7 @@ public:
 private:
   Host host_;
   InterfaceHandle<sy_catalog_state> handle_;
-  mutable Outstanding outstanding_;
+  Awaited outstanding_;
 };
 
 /// Tells `observer.changed(std::uint64_t index, bool leads)` of changes as sy_catalog_observer

@@ -22,16 +22,14 @@ struct NetrpcOutcome {
 
 /// Calls the net/rpc methods that plugins of this server answer, without a connection. Made and
 /// destroyed on control; the manifest requires switchyard.netrpc.endpoints/1. Calls: any thread.
+/// Its destructor returns when every `done` has been told: as a member it stands behind what they
+/// use.
 class NetrpcInvoker {
 public:
   /// Told once, on any thread, perhaps from inside of invoke(); what it throws is logged.
   using Done = std::function<void(const NetrpcOutcome&)>;
 
   explicit NetrpcInvoker(const Host& host) : host_{host}, handle_{host, SY_NETRPC_ENDPOINTS} {}
-
-  /// Returns when all have been told: their `done` would run code that has gone. As a member it
-  /// stands behind what they use.
-  ~NetrpcInvoker() { outstanding_.wait(); }
 
   /// `method` is "Service.Method", `body` one msgpack object. Unless SY_OK, `done` is not told.
   /// SY_NOT_FOUND: nobody answers that; SY_CANCELLED: netrpc drains; SY_REVOKED: there is none.
@@ -60,7 +58,7 @@ private:
 
   Host host_;
   InterfaceHandle<sy_netrpc_endpoints> handle_;
-  mutable Outstanding outstanding_;
+  Awaited outstanding_;
 };
 
 } // namespace switchyard

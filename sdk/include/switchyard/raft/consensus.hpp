@@ -18,15 +18,13 @@ namespace switchyard {
 /// The replicated log of this server. Made and destroyed on control; the manifest requires
 /// switchyard.raft.consensus/1. Calls: any thread. Each that returns SY_OK tells `done` once,
 /// later, on any thread; what `done` throws is logged.
+/// Its destructor returns when every `done` has been told: as a member it stands behind what they
+/// use.
 class RaftConsensus {
 public:
   using Done = RaftOutcome::Done;
 
   explicit RaftConsensus(const Host& host) : host_{host}, handle_{host, SY_RAFT_CONSENSUS} {}
-
-  /// Returns when all have been told: their `done` would run code that has gone. As a member it
-  /// stands behind what they use.
-  ~RaftConsensus() { outstanding_.wait(); }
 
   sy_status
   propose(std::span<const std::byte> command, std::chrono::nanoseconds timeout, Done done) const {
@@ -105,7 +103,7 @@ private:
 
   Host host_;
   InterfaceHandle<sy_raft_consensus> handle_;
-  mutable Outstanding outstanding_;
+  Awaited outstanding_;
 };
 
 /// A class as the state machine of the replicated log, registered as long as this object lives.
