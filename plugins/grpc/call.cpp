@@ -192,10 +192,11 @@ void Call::read(Completion& completion) {
 /// The last deletes the call: an operation has completed and its function has returned.
 void Call::let_go() {
   if (--holds_ > 0) return;
-  environment_.live.remove(*this);
   const bool failed = end_.code != GRPC_STATUS_OK || (facts_ & kCancelled) != 0;
   environment_.metrics.call_ended(failed); // before anybody hears of the end
+  ++entered_;                              // a service can hang in this as well
   if ((facts_ & kBegun) != 0) method_.ended(this);
+  environment_.live.remove(*this);
   auto& pending = pending_;
   delete this;
   pending.end();
