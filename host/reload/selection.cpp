@@ -80,14 +80,13 @@ std::string why_it_stays(
   const auto bytes = sha256_of(source_of(draft.next.host, wanted)).value_or("");
   if (const auto judged = draft.records().no_step_back(wanted.name, bytes); !judged)
     return "the next start will refuse it too: " + judged.error().text;
+  // That program may be of a later version than this process, as the file is.
+  if (const auto refusal = refusal_of_file(draft, wanted); !refusal.empty())
+    return refusal + "; \"switchyard check\" tells whether a restart would take it";
   const auto* serving = known.serving().manifest();
   if (serving != nullptr && serving->exclusive) return "plugin swap takes it, or a restart";
-  if (const auto refusal = draft.around.swaps.not_now(wanted.name, draft.next.swap))
-    return refusal->text;
-  const auto refusal = refusal_of_file(draft, wanted);
-  // That program may be of a later version than this process, as the file is.
-  return refusal.empty() ? refusal
-                         : refusal + "; \"switchyard check\" tells whether a restart would take it";
+  const auto refusal = draft.around.swaps.not_now(wanted.name, draft.next.swap);
+  return refusal ? refusal->text : "";
 }
 
 void warn_that_it_stays(ReloadDraft& draft, const PluginConfig& wanted, const std::string& why) {

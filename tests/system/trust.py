@@ -347,10 +347,9 @@ class Trust(VersionCase):
         command("plugin", "sign", self.good, "--key", key)
         for keys in [old, new], [old], [old, new]:
             self.write(host={"trusted_keys": [str(each) for each in keys]}, config=config)
-            self.assertIn("plugin swapped stays, although its file is another now", self.ask("reload"))
+            why = "plugin swap takes it" if new in keys else ".* is not what any key"
+            self.assertRegex(self.ask("reload"), "plugin swapped stays, although its file is another now: " + why)
             self.assertEqual(self.plugin()["generation"], 1)
-            if new not in keys:
-                self.assertIn("is not what any key", self.ask("plugin", "swap", "swapped", "--dry-run", expected=1))
         self.ask("plugin", "swap", "swapped")
         process.stop()
 
