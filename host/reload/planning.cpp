@@ -9,6 +9,8 @@
 #include <boost/algorithm/string/join.hpp>
 
 #include <algorithm>
+#include <string>
+#include <string_view>
 #include <utility>
 
 namespace switchyard::host {
@@ -66,21 +68,34 @@ void foresee_untried(ReloadDraft& draft) {
   }
 }
 
+/// How a config would name `address`, where none of `listeners` is any more: by its port, if that
+/// is closed altogether. Empty: it is still served.
+std::string unserved(const std::string& address, const std::vector<ListenerConfig>& listeners) {
+  const auto port = address.substr(address.rfind(':'));
+  if (port == ":0") return {};
+  auto named = port;
+  for (const auto& listener : listeners) {
+    const auto& at = listener.address;
+    if (at == address || at == "0.0.0.0" + port || at == "[::]" + port) return {};
+    if (at.ends_with(port)) named = address;
+  }
+  return named;
+}
+
 /// A plugin may tell others where to come, as raft does by its `address`. Their connections go on,
 /// so that nothing shows at once.
-void foresee_closed_ports(ReloadDraft& draft) {
-  const auto port_of = [](const ListenerConfig& listener) {
-    return listener.address.substr(listener.address.rfind(':'));
-  };
+void foresee_unserved(ReloadDraft& draft) {
   for (const auto& listener : draft.config().listeners) {
-    const auto port = port_of(listener);
-    if (port == ":0" || std::ranges::count(draft.next.listeners, port, port_of) != 0) continue;
+    const auto named = unserved(listener.address, draft.next.listeners);
+    if (named.empty()) continue;
     for (const auto& plugin : draft.next.plugins) {
-      if (plugin.config.find(port + '"') == std::string::npos) continue;
+      // At the end of a string, or as a number.
+      const auto ends_by = [&](char end) { return plugin.config.find(named + end) != named.npos; };
+      if (std::ranges::none_of(std::string_view{"\",}"}, ends_by)) continue;
       draft.warn(
           "no listener has " + listener.address + " any more, and the config of plugin " +
           plugin.name +
-          " still names that port: if it sends others there, they will not reach this server");
+          " still names it or its port: if it sends others there, they will not reach this server");
     }
   }
 }
@@ -107,7 +122,7 @@ ReloadFault plan_reload(ReloadDraft& draft) {
   for (auto& doubt : doubts(draft.next)) {
     if (std::ranges::find(told, doubt) == told.end()) draft.warn(std::move(doubt));
   }
-  foresee_closed_ports(draft);
+  foresee_unserved(draft);
   std::vector<const Instance*> all;
   for (const auto& fresh : draft.fresh)
     all.push_back(fresh.generation);

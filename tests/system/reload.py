@@ -279,14 +279,19 @@ class Follows(Reload):
         self.assertEqual(self.listening(server), kept)
         self.pings(server.address)
 
-    def test_a_port_that_is_closed_while_a_plugin_names_it_is_told(self):
+    def test_an_address_that_goes_while_a_plugin_names_it_is_told(self):
         server = self.start()
-        address = "127.0.0.1:%d" % server.address[1]
-        plugins = {"echo": {"library": "echo.so", "config": {"greeting": address}}}
-        for listener, told in ({"name": "own", "address": address}, False), ({"name": "own", "address": "127.0.0.2:0"}, True):
-            self.write(server, listeners=[listener], plugins=plugins)
-            said = command("reload", "--socket", server.socket)
-            self.assertEqual(f"no listener has {address} any more, and the config of plugin echo" in said, told, said)
+        port = server.address[1]
+        address = f"127.0.0.1:{port}"
+        self.write(server, listeners=[{"name": "own", "address": address}])
+        self.reload(server)
+        cases = [(address, address, False), ("127.0.0.2:0", address, True), (f"127.0.0.2:{port}", address, True),
+                 ("127.0.0.2:0", f"elsewhere:{port}", True), (f"127.0.0.2:{port}", f"elsewhere:{port}", False), ("127.0.0.2:0", address + "0", False)]  # fmt: skip
+        for listens, named, told in cases:
+            plugins = {"echo": {"library": "echo.so", "config": {"greeting": named}}}
+            self.write(server, listeners=[{"name": "own", "address": listens}], plugins=plugins)
+            said = command("reload", "--dry-run", "--socket", server.socket)
+            self.assertEqual(f"no listener has {address} any more, and the config of plugin echo" in said, told, (listens, named, said))
 
     def test_connections_that_wait_in_the_queue_of_a_listener(self):
         server = self.start()
