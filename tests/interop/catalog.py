@@ -392,9 +392,9 @@ class Catalog(Clustered):
         nodes = {each["Node"].decode() for each in speaker.ask("Catalog.ListNodes", {})["Nodes"]}
         self.assertEqual((nodes, instances("web")), ({leader.name, used.name, "elsewhere"}, {used.name}))
 
-    def test_one_whose_state_waits_for_its_disk_knows_that_it_leads_no_more(self):
+    def test_one_whose_state_waits_for_its_disk_gives_way_and_knows_it(self):
         with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
-            members = self.cluster(3, catalog={"apply_timeout": "3s"})
+            members = self.cluster(3, catalog={"apply_timeout": "3s"}, raft={"io_timeout": "2s"})
         old = self.leader_of(members)
         other = next(member for member in members if member is not old)
         (state,) = pathlib.Path(old.plugins["catalog"]["config"]["data_dir"]).glob("state-*")
@@ -402,11 +402,11 @@ class Catalog(Clustered):
         speaker = self.speaker(old)
         write = lambda key, value: {"Op": "set", "DirEnt": {"Key": key, "Value": value}}
         self.assertTrue(any(speaker.call("KVS.Apply", pack(write(f"k{number}", bytes(500_000))))[0] for number in range(400)), "it stands still")
-        command("cluster", "transfer", "--socket", old.server.socket)
         to_other = self.speaker(other)
         until(lambda: to_other.call("KVS.Apply", pack(write("later", "x")))[0] == "", "another one leads")
         until(lambda: self.ask(old, "KVS.Get", {"Key": "later"}).get("Entries"), "it asks that one")
         until(lambda: self.ask(old, "Status.Leader", {}).decode() not in ("", old.at), "and names it")
+        until(lambda: self.ask(old, "KVS.Get", {"Key": "later", "AllowStale": True})["LastContact"] > 6 * 10**9, "it says how old its state is")
 
     def test_a_leader_whose_raft_is_in_a_swap_answers_nothing_that_is_overtaken(self):
         members = self.cluster(3, catalog={"rpc_hold_timeout": "1s"})

@@ -94,6 +94,10 @@ std::uint64_t Node::silence() const {
   if (core_->role() == Role::Leader) return 0;
   auto contact = std::max(core_->contradicted_since().value_or(core_->last_contact()), led_until_);
   if (!machine_error_.empty()) contact = std::min(contact, machine_failed_at_);
+  if (machine_stands_still()) {
+    const auto stands = std::chrono::steady_clock::now() - *applies_since_;
+    contact = std::min<Time>(contact, now() - stands);
+  }
   return static_cast<std::uint64_t>(std::chrono::nanoseconds{now() - contact}.count());
 }
 
