@@ -134,7 +134,7 @@ Server::Server(const Host& host, Config config)
           watches_,
           workers_,
           metrics_},
-      observers_{host, watches_, workers_, [this]() -> std::optional<std::uint64_t> {
+      observers_{host, watches_, observer_worker_, [this]() -> std::optional<std::uint64_t> {
                    const auto machine = this->machine();
                    return machine ? std::optional{machine->applied()} : std::nullopt;
                  }} {}
@@ -142,6 +142,7 @@ Server::Server(const Host& host, Config config)
 void Server::open() {
   workers_.start(host_, "catalog-query", config_.query_threads);
   name_worker_.start(host_, "catalog-dns", 1);
+  observer_worker_.start(host_, "catalog-tell", 1);
   closing_states_.close(kLastReadersLimit);
   auto machine = std::make_shared<Machine>(
       host_,
@@ -234,6 +235,7 @@ void Server::close() {
   tombstone_timer_.stop();
   peers_.stop();
   name_worker_.end();
+  observer_worker_.end();
   workers_.end();
   // A command that another version has taken over is answered once that has applied it.
   const bool answered = outstanding_.wait(until - Workers::Clock::now());

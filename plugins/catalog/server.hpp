@@ -152,6 +152,7 @@ private:
   LockDelays lock_delays_;
   Workers workers_;
   Workers name_worker_;
+  Workers observer_worker_; ///< runs the code of other plugins, which no query is to wait for
   ClosingStates closing_states_{workers_};
   Outstanding outstanding_;
   SessionTimers session_timers_;

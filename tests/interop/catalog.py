@@ -135,13 +135,18 @@ class Catalog(Clustered):
                 ended = member.server.wait_for_line(r"plugin.lingerer: (unloaded generation=1|retained.*)")
                 self.assertIn("a callback from a provider", ended[1])
 
-    def with_an_endless_read(self):
-        (member,) = self.cluster(1)
+    def with_an_endless_read(self, config=(), **settings):
+        (member,) = self.cluster(1, **settings)
         member.kill()
-        member.plugins["reader"] = {"library": "catalog_reader.so"}
+        member.plugins["reader"] = {"library": "catalog_reader.so", "config": dict(config)}
         member.start()
         member.server.wait_for_line("plugin.reader: reads")
         return member
+
+    def test_no_query_waits_for_an_observer(self):
+        member = self.with_an_endless_read({"observes": True}, catalog={"query_threads": 1})
+        until(member.serves, "a leader")
+        self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
 
     def restored_under_a_reader(self):
         """A server, and the directory of the state that has been replaced."""

@@ -1,9 +1,10 @@
-// Logs when its read has begun, and how it has ended.
+// Logs when its read has begun, and how it has ended. With any config it reads as an observer.
 #include <switchyard/catalog/state.hpp>
 #include <switchyard/plugin.hpp>
 #include <switchyard/threads.hpp>
 
 #include <atomic>
+#include <optional>
 #include <switchyard_manifest.h>
 
 namespace {
@@ -12,10 +13,16 @@ using namespace switchyard;
 
 class EndlessReader {
 public:
-  EndlessReader(Host host, std::string_view) : host_{host}, catalog_{host} {}
+  EndlessReader(Host host, std::string_view config) : host_{host}, catalog_{host} {
+    if (config != "{}") observer_.emplace(host_, "reader", "nodes", *this);
+  }
+
+  static void check_config(std::string_view) {}
+
+  void changed(std::uint64_t, bool) const { read(); }
 
   void activate() {
-    thread_ = Thread{host_, "reader", [this] { read(); }};
+    if (!observer_) thread_ = Thread{host_, "reader", [this] { read(); }};
   }
 
   void stop() {
@@ -37,6 +44,7 @@ private:
   const CatalogState catalog_;
   std::atomic<bool> stops_ = false;
   Thread thread_;
+  std::optional<CatalogObserver<EndlessReader>> observer_;
 };
 
 } // namespace
