@@ -209,9 +209,10 @@ void Server::let_go() {
 /// this one ever again. The one that has come may be swapped in its turn.
 void Server::look_for_successor(Workers::Clock::time_point until) {
   workers_.at(Workers::Clock::now() + kLookInterval, [this, until] {
-    if (machine()) return;             // it has come to nothing
-    router_.follow();                  // raft tells of a new leader only who has a state
-    if (held_calls_.netrpc_drains()) { // a version that has quiesced gets no drain of its own
+    if (machine()) return; // it has come to nothing
+    router_.follow();      // raft tells of a new leader only who has a state
+    // A version that has quiesced gets no drain of its own.
+    if (held_calls_.netrpc_drains()) {
       router_.hold_no_more();
       router_.resume();
     }

@@ -33,8 +33,8 @@ public:
   /// Ends it for its client, as UNAVAILABLE; its service finds it cancelled.
   virtual void cut() noexcept = 0;
 
-  /// For how long one thread has been busy with it without a break, as far as calls of this show:
-  /// the first gives 0. One thread at a time.
+  /// Looks whether a thread is in its service, and says for how long that one has been: since the
+  /// first look that found it there. One thread at a time.
   [[nodiscard]] virtual std::chrono::nanoseconds
   holds_a_thread(std::chrono::nanoseconds now) noexcept = 0;
 

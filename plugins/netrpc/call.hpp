@@ -92,7 +92,7 @@ private:
   std::atomic<int> keepers_ = 3;
   const std::string remote_;
   std::string method_;
-  std::string_view running_method_;           ///< method_, once run() has returned
+  std::string_view running_method_;           ///< run()'s argument, and then method_
   std::atomic<bool> needs_no_cancel_ = false; ///< it has had one, or is answered
   std::atomic<bool> answered_ = false;
   std::atomic<bool> awaited_ = true;

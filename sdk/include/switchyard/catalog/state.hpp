@@ -84,8 +84,8 @@ private:
 
 /// The replicated state. Made and destroyed on control; the manifest requires
 /// switchyard.catalog.state/1. Calls: any thread.
-/// Its destructor returns when every `done` has been told: as a member it stands behind what they
-/// use.
+/// Its destructor returns when every `done` has been told: declare it after the members that
+/// they use.
 class CatalogState {
 public:
   explicit CatalogState(const Host& host) : host_{host}, handle_{host, SY_CATALOG_STATE} {}

@@ -22,8 +22,8 @@ struct NetrpcOutcome {
 
 /// Calls the net/rpc methods that plugins of this server answer, without a connection. Made and
 /// destroyed on control; the manifest requires switchyard.netrpc.endpoints/1. Calls: any thread.
-/// Its destructor returns when every `done` has been told: as a member it stands behind what they
-/// use.
+/// Its destructor returns when every `done` has been told: declare it after the members that
+/// they use.
 class NetrpcInvoker {
 public:
   /// Told once, on any thread, perhaps from inside of invoke(); what it throws is logged.

@@ -18,8 +18,8 @@ namespace switchyard {
 /// The replicated log of this server. Made and destroyed on control; the manifest requires
 /// switchyard.raft.consensus/1. Calls: any thread. Each that returns SY_OK tells `done` once,
 /// later, on any thread; what `done` throws is logged.
-/// Its destructor returns when every `done` has been told: as a member it stands behind what they
-/// use.
+/// Its destructor returns when every `done` has been told: declare it after the members that
+/// they use.
 class RaftConsensus {
 public:
   using Done = RaftOutcome::Done;
