@@ -227,6 +227,7 @@ void Call::ask() noexcept {
 
 void Call::cut_if_stuck() noexcept {
   constexpr int kLooksMax = 3;
+  if (holds_ == 0) return; // its client has had all of it: only the service is still being told
   const auto facts = facts_.fetch_and(~kTakes);
   const bool sends = (facts & (kAsked | kSending)) == (kAsked | kSending);
   const bool waits = (facts & kBegun) == 0; // for a request that does not come
