@@ -192,6 +192,11 @@ TEST_F(AcceptorTest, ClosesThoughItWasNeverStarted) {
 }
 
 TEST_F(AcceptorTest, TurnsConnectionsAwayWhileNoDescriptorIsLeft) {
+  // The first acceptor makes the loop's reactor, at whose first run the undefined sanitizer has a
+  // pipe for a moment: that could push the spare of this one above the client.
+  const auto first = *Acceptor::bind(loop, kAnyPort);
+  on_loop([&] { first->drain_and_close(); });
+  on_loop([] {});
   const auto acceptor = *Acceptor::bind(loop, kAnyPort);
   const int client = connect_to(acceptor->local_endpoint());
   rlimit before{};
