@@ -137,13 +137,13 @@ void Call::completed(void* self, bool ok) {
 
 Call::Call(
     const CallEnvironment& environment,
-    Pending& pending,
+    Outstanding::Token token,
     Incoming incoming,
     bool external,
     MethodUse method)
     : sy_grpc_call{&kApi, nullptr},
+      token_{std::move(token)},
       environment_{environment},
-      pending_{pending},
       external_{external},
       incoming_{std::move(incoming)},
       method_{std::move(method)},
@@ -157,13 +157,12 @@ Call::Call(
 
 void Call::start(
     const CallEnvironment& environment,
-    Pending& pending,
+    Outstanding::Token token,
     Incoming incoming,
     bool external,
     MethodUse method) {
   auto* const call =
-      new Call{environment, pending, std::move(incoming), external, std::move(method)};
-  pending.begin();
+      new Call{environment, std::move(token), std::move(incoming), external, std::move(method)};
   environment.metrics.call_began();
   environment.live.add(*call);
   auto close = operation(GRPC_OP_RECV_CLOSE_ON_SERVER);
@@ -197,9 +196,7 @@ void Call::let_go() {
   ++entered_;                              // a service can hang in this as well
   if ((facts_ & kBegun) != 0) method_.ended(this);
   environment_.live.remove(*this);
-  auto& pending = pending_;
   delete this;
-  pending.end();
 }
 
 void Call::begin(sy_bytes message) {

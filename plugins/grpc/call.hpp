@@ -1,5 +1,7 @@
 #pragma once
 
+#include <switchyard/outstanding.hpp>
+
 #include <plugins/grpc/call_environment.hpp>
 #include <plugins/grpc/completion_queue.hpp>
 #include <plugins/grpc/incoming.hpp>
@@ -7,7 +9,6 @@
 #include <plugins/grpc/message.hpp>
 #include <plugins/grpc/metrics.hpp>
 #include <plugins/grpc/peers.hpp>
-#include <plugins/grpc/pending.hpp>
 #include <plugins/grpc/service_table.hpp>
 
 #include <atomic>
@@ -25,10 +26,10 @@ namespace switchyard::grpc {
 class Call final : public LiveCall, public sy_grpc_call {
 public:
   /// Begins the call with its service, or once its one request has come. It deletes itself, perhaps
-  /// before this returns; `pending` counts it.
+  /// before this returns; it holds `token` until then.
   static void start(
       const CallEnvironment& environment,
-      Pending& pending,
+      Outstanding::Token token,
       Incoming incoming,
       bool external,
       MethodUse method);
@@ -95,7 +96,7 @@ private:
 
   Call(
       const CallEnvironment& environment,
-      Pending& pending,
+      Outstanding::Token token,
       Incoming incoming,
       bool external,
       MethodUse method);
@@ -145,8 +146,8 @@ private:
   void let_go();
   [[nodiscard]] Description description() const;
 
+  const Outstanding::Token token_; ///< goes last
   const CallEnvironment& environment_;
-  Pending& pending_;
   const bool external_;
   const Incoming incoming_;
   MethodUse method_;

@@ -7,9 +7,8 @@
 namespace switchyard::grpc {
 
 void Refusal::start(
-    Pending& pending, Incoming incoming, grpc_status_code code, const std::string& why) {
-  auto* const refusal = new Refusal{pending, std::move(incoming)};
-  pending.begin();
+    Outstanding::Token token, Incoming incoming, grpc_status_code code, const std::string& why) {
+  auto* const refusal = new Refusal{std::move(token), std::move(incoming)};
   auto text = grpc_slice_from_copied_buffer(why.data(), why.size());
   std::array<grpc_op, 3> operations{};
   operations[0].op = GRPC_OP_SEND_INITIAL_METADATA;
@@ -26,10 +25,7 @@ void Refusal::start(
 }
 
 void Refusal::sent(void* self, bool) {
-  auto* const refusal = static_cast<Refusal*>(self);
-  auto& pending = refusal->pending_;
-  delete refusal;
-  pending.end();
+  delete static_cast<Refusal*>(self);
 }
 
 } // namespace switchyard::grpc

@@ -1,8 +1,9 @@
 #pragma once
 
+#include <switchyard/outstanding.hpp>
+
 #include <plugins/grpc/completion_queue.hpp>
 #include <plugins/grpc/incoming.hpp>
-#include <plugins/grpc/pending.hpp>
 
 #include <string>
 
@@ -11,17 +12,17 @@ namespace switchyard::grpc {
 /// Answers a call that no service gets. Deletes itself when that is sent.
 class Refusal {
 public:
-  /// `pending` counts it.
+  /// It holds `token` until then.
   static void
-  start(Pending& pending, Incoming incoming, grpc_status_code code, const std::string& why);
+  start(Outstanding::Token token, Incoming incoming, grpc_status_code code, const std::string& why);
 
 private:
-  Refusal(Pending& pending, Incoming incoming) noexcept
-      : pending_{pending}, incoming_{std::move(incoming)} {}
+  Refusal(Outstanding::Token token, Incoming incoming) noexcept
+      : token_{std::move(token)}, incoming_{std::move(incoming)} {}
 
   static void sent(void* self, bool ok);
 
-  Pending& pending_;
+  const Outstanding::Token token_; ///< goes last
   const Incoming incoming_;
   int cancelled_ = 0; ///< of no interest
   Completion sent_{&Refusal::sent, this};

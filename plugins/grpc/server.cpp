@@ -97,8 +97,7 @@ Server::Server(
   grpc_server_start(server_);
   for (std::size_t count = 0; count < kWaiting; ++count) {
     auto& waiting = *waiting_.emplace_back(std::make_unique<Waiting>(*this));
-    pending_.begin();
-    if (!wait(waiting)) pending_.end();
+    if (!wait(waiting)) waiting.token = {};
   }
 }
 
@@ -117,9 +116,8 @@ bool Server::wait(Waiting& waiting) {
 void Server::arrived(void* context, bool ok) {
   auto& waiting = *static_cast<Waiting*>(context);
   auto& server = waiting.server;
-  if (!ok) return server.pending_.end();
-  server.begin(std::exchange(waiting.incoming, Incoming{}));
-  if (!server.wait(waiting)) server.pending_.end();
+  if (ok) server.begin(std::exchange(waiting.incoming, Incoming{}));
+  if (!ok || !server.wait(waiting)) waiting.token = {};
 }
 
 /// Whoever came by the name of peerings had to show no certificate, and may call what is for peers.
@@ -135,45 +133,47 @@ void Server::begin(Incoming incoming) {
   if (!may_call(incoming)) {
     constexpr const char* kForbidden = "invalid permissions to the specified endpoint";
     environment_.metrics.call_refused();
-    return Refusal::start(pending_, std::move(incoming), GRPC_STATUS_PERMISSION_DENIED, kForbidden);
+    return Refusal::start(
+        outstanding_.begin(), std::move(incoming), GRPC_STATUS_PERMISSION_DENIED, kForbidden);
   }
   MethodUse method;
   const auto where = external_ ? SY_GRPC_ON_EXTERNAL : SY_GRPC_ON_INTERNAL;
   const auto missing = environment_.services.find(incoming.method(), where, method);
   if (missing.empty()) {
-    Call::start(environment_, pending_, std::move(incoming), external_, std::move(method));
+    Call::start(
+        environment_, outstanding_.begin(), std::move(incoming), external_, std::move(method));
   } else {
     environment_.metrics.call_refused();
-    Refusal::start(pending_, std::move(incoming), GRPC_STATUS_UNIMPLEMENTED, missing);
+    Refusal::start(outstanding_.begin(), std::move(incoming), GRPC_STATUS_UNIMPLEMENTED, missing);
   }
 }
 
 void Server::serve(int descriptor) {
+  Outstanding::Token on_its_way;
   {
     const std::lock_guard lock{mutex_};
     if (shutting_down_) {
       ::close(descriptor);
       return;
     }
-    pending_.begin();
+    on_its_way = outstanding_.begin();
   }
   grpc_server_add_channel_from_fd(server_, descriptor, clear_);
-  pending_.end();
 }
 
 void Server::shutdown() {
   {
     const std::lock_guard lock{mutex_};
     if (std::exchange(shutting_down_, true)) return;
-    pending_.begin();
+    shutdown_ = outstanding_.begin();
   }
   grpc_server_shutdown_and_notify(server_, queue_.get(), shut_down_.tag());
   grpc_server_cancel_all_calls(server_);
-  pending_.wait();
+  outstanding_.wait();
 }
 
 void Server::shut_down(void* self, bool) {
-  static_cast<Server*>(self)->pending_.end();
+  static_cast<Server*>(self)->shutdown_ = {};
 }
 
 void start_library() noexcept {

@@ -1,9 +1,10 @@
 #pragma once
 
+#include <switchyard/outstanding.hpp>
+
 #include <plugins/grpc/completion_queue.hpp>
 #include <plugins/grpc/config.hpp>
 #include <plugins/grpc/incoming.hpp>
-#include <plugins/grpc/pending.hpp>
 
 #include <memory>
 #include <mutex>
@@ -52,6 +53,7 @@ private:
     explicit Waiting(Server& owner) noexcept : server{owner} {}
 
     Server& server;
+    Outstanding::Token token = server.outstanding_.begin(); ///< until it waits no more
     Incoming incoming;
     Completion arrived{&Server::arrived, this};
   };
@@ -67,11 +69,12 @@ private:
   const bool external_;
   grpc_server_credentials* const clear_;
   grpc_server* const server_;
+  /// Calls, those who wait for one, sockets on their way to gRPC, and the shutdown.
+  Outstanding outstanding_;
   std::vector<std::unique_ptr<Waiting>> waiting_;
+  Outstanding::Token shutdown_;
   Completion shut_down_{&Server::shut_down, this};
 
-  /// Calls, those who wait for one, sockets on their way to gRPC, and the shutdown.
-  Pending pending_;
   std::mutex mutex_; ///< of this
   bool shutting_down_ = false;
 };
