@@ -296,7 +296,11 @@ void Instance::stop() {
       lock, kFinishLimit, [this] { return busy_ == 0 && to_pass_ == 0 && shut_down_; });
   lock.unlock();
   if (!ended) {
-    throw Failure{SY_TIMED_OUT, "services have not finished calls that they were told to end"};
+    const auto method = live_calls_.unfinished();
+    throw Failure{
+        SY_TIMED_OUT,
+        (method.empty() ? "a service" : "the service of " + method) +
+            " has not finished a call that it was told to end"};
   }
   shutdown_.join();
   client_.stop();

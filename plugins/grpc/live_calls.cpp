@@ -70,4 +70,12 @@ std::string LiveCalls::hanging(std::chrono::nanoseconds now, std::chrono::nanose
   return method;
 }
 
+std::string LiveCalls::unfinished() {
+  for (auto& shard : shards_) {
+    const std::lock_guard lock{shard.mutex};
+    if (!shard.calls.empty()) return std::string{shard.calls.front().method()};
+  }
+  return {};
+}
+
 } // namespace switchyard::grpc

@@ -79,6 +79,9 @@ public:
   /// else empty.
   [[nodiscard]] std::string hanging(std::chrono::nanoseconds now, std::chrono::nanoseconds limit);
 
+  /// The method of any of them; empty when there is none.
+  [[nodiscard]] std::string unfinished();
+
 private:
   template <class Matches>
   void ask_if(bool unary, bool looks, Matches matches);

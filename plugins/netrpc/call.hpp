@@ -75,6 +75,9 @@ public:
   /// Bytes of the request. [loop]
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
 
+  /// "Service.Method". [loop]
+  [[nodiscard]] std::string_view method() const noexcept { return running_method_; }
+
   [[nodiscard]] const sy_registration* registration() const noexcept { return registration_; }
 
 private:

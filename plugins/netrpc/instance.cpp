@@ -15,6 +15,9 @@ namespace {
 // How long stop() waits for endpoints that were told before to answer; the host waits for 10 s.
 constexpr std::chrono::seconds kAnswersLimit{5};
 
+// And then for the loops to say whose they are.
+constexpr std::chrono::seconds kLookLimit{1};
+
 // A day: what is longer is a mistake, and could overflow.
 constexpr std::uint64_t kTimeoutMax = 86'400'000'000'000;
 
@@ -23,17 +26,18 @@ constexpr std::uint32_t kConnectionFormat = 1;
 
 } // namespace
 
-Instance::Share::Share(Instance& instance, const sy_dial* dial, std::uint32_t index)
-    : loop{
-          instance.host_.get(),
-          instance.loops_api_,
+Instance::Share::Share(Instance& owner, const sy_dial* dial, std::uint32_t index)
+    : instance{owner},
+      loop{
+          owner.host_.get(),
+          owner.loops_api_,
           index,
-          instance.config_,
-          instance.endpoints_,
-          instance.metrics_,
-          instance.succession_,
-          instance},
-      clients{instance.host_.get(), dial, loop} {}
+          owner.config_,
+          owner.endpoints_,
+          owner.metrics_,
+          owner.succession_,
+          owner},
+      clients{owner.host_.get(), dial, loop} {}
 
 void Instance::Share::drain(void* self) {
   static_cast<Share*>(self)->loop.drain();
@@ -150,25 +154,43 @@ void Instance::stop() {
   abort_all();
   const auto limit = std::chrono::steady_clock::now() + kAnswersLimit;
   std::unique_lock lock{mutex_};
-  // A loop that has been quiet for long may still have posts before it: these have run as well
-  // then.
-  to_pass_ = shares_.size();
-  for (const auto& share : shares_)
-    share->loop.post(&Instance::passed, this);
+  pass_loops(); // one that has been quiet for long may still have posts before it
   const auto quiet =
       changed_.wait_until(lock, limit, [this] { return busy_ == 0 && to_pass_ == 0; });
   lock.unlock();
   const auto is_left = [&](const auto& share) { return share->loop.answering.have_left(limit); };
-  if (!quiet || !local_calls_.wait(limit) || !std::ranges::all_of(shares_, is_left)) {
-    throw Failure{SY_TIMED_OUT, "endpoints have not answered calls that they were told to end"};
-  }
+  if (quiet && local_calls_.wait(limit) && std::ranges::all_of(shares_, is_left)) return;
+  const auto method = unanswered();
+  throw Failure{
+      SY_TIMED_OUT,
+      (method.empty() ? "an endpoint" : "the endpoint of " + method) +
+          " has not answered a call that it was told to end"};
 }
 
-void Instance::passed(void* self) {
-  auto& instance = *static_cast<Instance*>(self);
+/// Under the lock.
+void Instance::pass_loops() {
+  unanswered_.clear();
+  to_pass_ += shares_.size();
+  for (const auto& share : shares_)
+    share->loop.post(&Share::pass, share.get());
+}
+
+void Instance::Share::pass(void* self) {
+  auto& share = *static_cast<Share*>(self);
+  auto& instance = share.instance;
   const std::lock_guard lock{instance.mutex_};
+  if (const auto method = share.loop.unanswered(); !method.empty()) instance.unanswered_ = method;
   --instance.to_pass_;
   instance.changed_.notify_all();
+}
+
+/// The method of a call that is still open; empty when none is found.
+std::string Instance::unanswered() {
+  if (auto method = local_calls_.unanswered(); !method.empty()) return method;
+  std::unique_lock lock{mutex_};
+  pass_loops();
+  changed_.wait_for(lock, kLookLimit, [this] { return to_pass_ == 0; });
+  return unanswered_;
 }
 
 sy_status Instance::call(

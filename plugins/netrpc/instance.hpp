@@ -71,11 +71,13 @@ public:
 private:
   /// What belongs to one of the host's loops.
   struct Share {
-    Share(Instance& instance, const sy_dial* dial, std::uint32_t index);
+    Share(Instance& owner, const sy_dial* dial, std::uint32_t index);
 
     static void drain(void* self);
     static void abort(void* self);
+    static void pass(void* self);
 
+    Instance& instance;
     Loop loop;
     ClientPool clients;
   };
@@ -85,7 +87,8 @@ private:
   void loop_is_quiet() override { one_is_quiet(); }
 
   void one_is_quiet();
-  static void passed(void* self);
+  void pass_loops();
+  [[nodiscard]] std::string unanswered();
 
   const Host host_;
   EndpointTable endpoints_;
@@ -101,6 +104,7 @@ private:
   bool draining_ = false;
   std::size_t busy_;        ///< not quiet yet: loops, and the local calls as one
   std::size_t to_pass_ = 0; ///< posts of stop() that have not run
+  std::string unanswered_;  ///< a method that one of them has found so
   std::optional<DrainDone> done_;
 };
 

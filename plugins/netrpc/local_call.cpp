@@ -116,6 +116,11 @@ bool LocalCalls::wait(std::chrono::steady_clock::time_point limit) {
   return answering_.have_left(limit);
 }
 
+std::string LocalCalls::unanswered() {
+  const std::lock_guard lock{mutex_};
+  return open_.empty() ? "" : open_.front().method();
+}
+
 // From here on cancel_all() does not find it.
 void LocalCalls::answered(LocalCall& call) noexcept {
   const std::lock_guard lock{mutex_};

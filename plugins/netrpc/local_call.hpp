@@ -48,6 +48,8 @@ public:
     if (state_.fetch_or(kCancelled) == kBegun) endpoint_.cancel(this);
   }
 
+  [[nodiscard]] const std::string& method() const noexcept { return method_; }
+
   [[nodiscard]] const sy_registration* registration() const noexcept {
     return endpoint_.registration();
   }
@@ -100,6 +102,9 @@ public:
 
   /// Waits until all are answered; false when some are not at `limit`.
   [[nodiscard]] bool wait(std::chrono::steady_clock::time_point limit);
+
+  /// The method of the oldest that is not; else empty.
+  [[nodiscard]] std::string unanswered();
 
 private:
   friend class LocalCall;

@@ -84,6 +84,11 @@ public:
   /// Tells every call of an endpoint through `registration` that its answer is wanted soon.
   void end_soon(const sy_registration* registration);
 
+  /// The method of the oldest call that an endpoint keeps; else empty.
+  [[nodiscard]] std::string_view unanswered() const noexcept {
+    return calls_.empty() ? "" : calls_.front().method();
+  }
+
   /// Asks every connection to end when its work is done. From now on none is added but for calls
   /// that wait for it.
   void drain();

@@ -258,6 +258,15 @@ TEST_F(GrpcLifecycle, StopsWithoutADrain) {
   EXPECT_EQ(client.find(FrameType::Headers), std::nullopt);
 }
 
+TEST_F(GrpcLifecycle, NamesTheMethodThatKeepsItFromStopping) {
+  Client client{open()};
+  auto outcome = client.begin(kUnary, "");
+  auto* const call = service.take().call;
+  EXPECT_EQ(plugin->stop(instance, &error), SY_TIMED_OUT);
+  EXPECT_THAT(error.text, HasSubstr("the service of " + kUnary + " has not finished"));
+  finish(call, SY_GRPC_OK);
+}
+
 TEST_F(GrpcLifecycle, IsGoneWhenItIsStopped) {
   EXPECT_TRUE(Client{open()}.call("/switchyard.status.v1.Status/Ping", "").status.ok());
   host.closed(2);

@@ -311,6 +311,25 @@ TEST_F(NetrpcLifecycle, StopsWithoutADrain) {
   EXPECT_EQ(single.receive_all(), "");
 }
 
+TEST_F(NetrpcLifecycle, NamesTheMethodThatKeepsItFromStopping) {
+  Endpoint answered;
+  Endpoint silent;
+  offer("Slow.Get", answered);
+  offer("Silent.Get", silent);
+  const Socket clients[] = {open(kSingle), open(kSingle)};
+  clients[0].send(request(1, "Slow.Get"));
+  const auto older = answered.take();
+  clients[1].send(request(2, "Silent.Get"));
+  const auto kept = silent.take();
+  const std::jthread registrant{[&] {
+    answered.cancelled(1);
+    reply(older, "\xc3");
+  }};
+  EXPECT_EQ(plugin->stop(instance, &error), SY_TIMED_OUT);
+  EXPECT_THAT(error.text, HasSubstr("the endpoint of Silent.Get has not answered"));
+  reply(kept, "\xc3");
+}
+
 // An endpoint that hangs in a call of the control thread has the host give the plugin up, with
 // connections that it serves and calls that are answered later.
 TEST_F(NetrpcLifecycle, EndsNothingButItselfWhenItIsGivenUp) {
