@@ -16,6 +16,9 @@ namespace {
 // Closing the state syncs four times or more and opening it nine, each within the host's 10 s.
 constexpr std::chrono::seconds kSyncLimit{1};
 
+// An observer that has kept their one thread for so long hangs.
+constexpr std::chrono::seconds kObserverLimit{5};
+
 /// Throws Failure.
 void write_some(const std::string& directory) {
   constexpr std::size_t kBytes = 256 * 1024;
@@ -84,6 +87,13 @@ void Instance::health() {
         "the state is damaged: stop the server and move the catalog's data_dir away, then raft "
         "makes it anew: " +
             found};
+  }
+  if (const auto key = server_.observers().hanging(kObserverLimit)) {
+    throw Failure{
+        SY_TIMED_OUT,
+        "the observer '" + *key +
+            "' does not return, and no other is told of changes: roll its plugin back, and if "
+            "this lasts swap the catalog, which gives them a new thread"};
   }
 }
 

@@ -27,7 +27,7 @@ public:
 
   void activate();
 
-  /// Fails from when a read has met damage in the state.
+  /// Fails from when a read has met damage in the state, and while an observer hangs.
   void health();
 
   [[nodiscard]] sy_status serve(std::uint32_t, Connection& offered) {

@@ -148,6 +148,10 @@ class Catalog(Clustered):
         until(member.serves, "a leader")
         self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
 
+    def test_an_observer_that_does_not_return_is_named(self):
+        member = self.with_an_endless_read({"observes": True})
+        member.server.wait_for_line("plugin.catalog: not well: .*the observer 'reader' does not return")
+
     def restored_under_a_reader(self):
         """A server, and the directory of the state that has been replaced."""
         member = self.with_an_endless_read()

@@ -23,6 +23,7 @@ Interest interest_in(std::string_view tables) {
 } // namespace
 
 struct Observers::Observer {
+  const std::string key;
   const sy_catalog_observer entry;
   const Interest interest;
   sy_registration* const registration;
@@ -37,7 +38,7 @@ struct Observers::Observer {
 
 void Observers::bind(
     std::string_view key, const sy_catalog_observer& entry, sy_registration* registration) {
-  auto observer = made(entry, registration);
+  auto observer = made(key, entry, registration);
   {
     const std::lock_guard lock{mutex_};
     if (!bound_.emplace(key, observer).second) {
@@ -62,7 +63,7 @@ void Observers::exchange(std::span<sy_registration* const> gone, std::span<const
           bound, [&](const auto& each) { return each.second->registration == registration; });
     for (const auto& binding : come) {
       const auto& entry = *static_cast<const sy_catalog_observer*>(binding.entry);
-      added.push_back(made(entry, binding.registration));
+      added.push_back(made(view(binding.key), entry, binding.registration));
       if (bound.emplace(view(binding.key), added.back()).second) continue;
       throw Failure{
           SY_EXISTS, "another observer is called '" + std::string{view(binding.key)} + "'"};
@@ -84,11 +85,18 @@ void Observers::lead(bool leads) {
   }
 }
 
-Observers::Shared
-Observers::made(const sy_catalog_observer& entry, sy_registration* registration) const {
+std::optional<std::string> Observers::hanging(std::chrono::nanoseconds limit) {
+  const std::lock_guard lock{mutex_};
+  if (!told_ || Workers::Clock::now() - told_since_ < limit) return std::nullopt;
+  return told_->key;
+}
+
+Observers::Shared Observers::made(
+    std::string_view key, const sy_catalog_observer& entry, sy_registration* registration) {
   if (entry.changed == nullptr) throw Failure{SY_INVALID, "an observer without its function"};
   // clang 14 makes no aggregate in std::make_shared.
-  return Shared{new Observer{entry, interest_in(view(entry.tables)), registration}};
+  return Shared{
+      new Observer{std::string{key}, entry, interest_in(view(entry.tables)), registration}};
 }
 
 /// Nothing that has not begun yet is told through it.
@@ -121,13 +129,21 @@ void Observers::tell(const Shared& observer) {
     const auto& entry = observer->entry;
     const bool lost = observer->lost.exchange(false);
     const bool leads = leads_;
+    note_told(observer);
     if (lost && leads) entry.changed(entry.context, *index, 0);
     entry.changed(entry.context, *index, leads ? 1 : 0);
+    note_told(nullptr);
     journal_.leave(observer->registration);
   }
   if (observer->wakes.fetch_sub(told) != told) {
     workers_.post([this, observer] { tell(observer); });
   }
+}
+
+void Observers::note_told(Shared observer) {
+  const std::lock_guard lock{mutex_};
+  told_.swap(observer);
+  told_since_ = Workers::Clock::now();
 }
 
 } // namespace switchyard::catalog

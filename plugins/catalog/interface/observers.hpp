@@ -6,11 +6,13 @@
 #include <plugins/catalog/query/watches.hpp>
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,15 +40,20 @@ public:
   /// Whether this server leads, with everything in its state that was committed before.
   void lead(bool leads);
 
+  /// The key of the one that has not returned for `limit` from being told.
+  [[nodiscard]] std::optional<std::string> hanging(std::chrono::nanoseconds limit);
+
 private:
   struct Observer;
   using Shared = std::shared_ptr<Observer>;
   using Bound = std::map<std::string, Shared, std::less<>>;
 
-  [[nodiscard]] Shared made(const sy_catalog_observer& entry, sy_registration* registration) const;
+  [[nodiscard]] static Shared
+  made(std::string_view key, const sy_catalog_observer& entry, sy_registration* registration);
   void remove(sy_registration* registration);
   void wake(const Shared& observer);
   void tell(const Shared& observer);
+  void note_told(Shared observer);
 
   const sy_journal& journal_;
   Watches& watches_;
@@ -55,6 +62,8 @@ private:
   std::atomic<bool> leads_ = false;
   std::mutex mutex_;
   Bound bound_; ///< by key
+  Shared told_; ///< who has the thread now, and since when
+  Workers::Clock::time_point told_since_;
 };
 
 } // namespace switchyard::catalog
