@@ -2,8 +2,8 @@ switchyard_test(sdk_echo SOURCES echo_test.cpp USES tests_peer switchyard::sdk $
 add_dependencies(sdk_echo echo)
 switchyard_test(sdk_pump SOURCES pump_test.cpp USES tests_peer switchyard::sdk)
 switchyard_test(sdk_wrapper
-  SOURCES boundary_test.cpp connection_test.cpp dial_test.cpp interfaces_test.cpp loops_test.cpp plugin_test.cpp
-    raft_test.cpp registrar_test.cpp signal_test.cpp task_test.cpp visitors_test.cpp workers_test.cpp
+  SOURCES boundary_test.cpp connection_test.cpp dial_test.cpp interfaces_test.cpp loops_test.cpp outstanding_test.cpp
+    plugin_test.cpp raft_test.cpp registrar_test.cpp signal_test.cpp task_test.cpp visitors_test.cpp workers_test.cpp
   USES tests_peer switchyard::sdk)
 switchyard_alone(raft_test.cpp)
 switchyard_test(sdk_grpc

@@ -6,13 +6,10 @@
 #include <gtest/gtest.h>
 #include <tests/peer/fake_host.hpp>
 
-#include <atomic>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <stdexcept>
 #include <string>
-#include <thread>
 #include <vector>
 
 namespace switchyard {
@@ -263,17 +260,6 @@ TEST(NetrpcInvoker, KeepsWhomItIsToTellUntilTheCallHasEnded) {
   }
   EXPECT_EQ(*replied, body.size());
   EXPECT_THAT(fake.lines(), ElementsAre("no such thing"));
-}
-
-TEST(NetrpcInvoker, OutlivesItsCalls) {
-  FakeHost fake;
-  fake.offer(SY_INTERFACES, &Invoked::kInterfaces);
-  std::optional invoker{NetrpcInvoker{Host{fake.get()}}}; // moved
-  std::atomic<bool> told = false;
-  ASSERT_EQ(invoker->invoke("Example.Do", {}, [&](const NetrpcOutcome&) { told = true; }), SY_OK);
-  const std::jthread provider{[] { Invoked::answer(""); }};
-  invoker.reset();
-  EXPECT_TRUE(told);
 }
 
 } // namespace
