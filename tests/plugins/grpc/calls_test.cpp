@@ -582,6 +582,22 @@ TEST_F(GrpcCalls, IsNotWellWhileAServiceKeepsItsThread) {
   EXPECT_TRUE(waits.get().status.ok());
 }
 
+TEST_F(GrpcCalls, IsNotWellWhileAServiceHangsAtTheEndOfACall) {
+  std::promise<void> gate;
+  service.at_the_end([opened = gate.get_future().share()] { opened.wait(); });
+  service.inside([](sy_grpc_call* call) { finish(call, SY_GRPC_OK); });
+  auto answer = client->begin(kUnary, "");
+  static_cast<void>(service.ended(1));
+
+  EXPECT_EQ(plugin->health(instance, &error), SY_OK);
+  advance(5 * kSecond);
+  EXPECT_EQ(plugin->health(instance, &error), SY_TIMED_OUT);
+  EXPECT_THAT(error.text, testing::HasSubstr("the service of " + kUnary + " does not return"));
+
+  gate.set_value();
+  EXPECT_TRUE(answer.get().status.ok());
+}
+
 TEST_F(GrpcCalls, OutlivesAServiceThatFinishesWrongly) {
   service.inside([](sy_grpc_call* call) {
     finish(call, SY_GRPC_NOT_FOUND, "and it does not return here");

@@ -204,6 +204,7 @@ TEST_F(Outgoing, HoldsAConversation) {
   start(stream, "/test.Service/Bidi", SY_GRPC_BIDIRECTIONAL, {});
   EXPECT_EQ(stream.send("before there is a connection"), SY_OK);
   EXPECT_EQ(stream.send("another"), SY_BUSY);
+  EXPECT_EQ(stream.stream->api->receive(stream.stream, nullptr, nullptr), SY_INVALID);
   EXPECT_EQ(stream.receive(), SY_OK);
   EXPECT_EQ(stream.receive(), SY_BUSY);
   connect();

@@ -58,6 +58,11 @@ void Service::inside(std::function<void(sy_grpc_call*)> act) {
   act_ = std::move(act);
 }
 
+void Service::at_the_end(std::function<void()> act) {
+  const std::lock_guard lock{mutex_};
+  last_act_ = std::move(act);
+}
+
 Service::Begun Service::take() {
   std::unique_lock lock{mutex_};
   changed_.wait(lock, [&] { return !begun_.empty(); });
@@ -103,9 +108,12 @@ sy_grpc_service Service::entry(std::uint32_t flags) {
       .ended =
           [](void* context, sy_grpc_call* call) {
             auto& self = *static_cast<Service*>(context);
-            const std::lock_guard lock{self.mutex_};
+            std::unique_lock lock{self.mutex_};
             self.ended_.push_back(call);
             self.changed_.notify_all();
+            const auto act = self.last_act_;
+            lock.unlock();
+            if (act) act();
           }};
 }
 

@@ -60,6 +60,9 @@ public:
   /// What each method does from now on, once its call can be taken.
   void inside(std::function<void(sy_grpc_call*)> act);
 
+  /// The same for `ended`, once that can be seen.
+  void at_the_end(std::function<void()> act);
+
   /// The oldest call that was not taken yet; waits for one.
   [[nodiscard]] Begun take();
 
@@ -83,6 +86,7 @@ private:
   std::mutex mutex_;
   std::condition_variable changed_;
   std::function<void(sy_grpc_call*)> act_;
+  std::function<void()> last_act_;
   std::deque<Begun> begun_;
   std::vector<sy_grpc_call*> cancelled_;
   std::vector<sy_grpc_call*> ended_;

@@ -102,6 +102,14 @@ TEST_F(NetrpcClient, CallsAndUsesItsStreamAgain) {
   EXPECT_EQ(dials.waiting(), 0u);
 }
 
+TEST_F(NetrpcClient, CallsForWhoWillNotCancel) {
+  Asked asked;
+  const auto request = to("127.0.0.1:8300", "Status.Ping");
+  EXPECT_EQ(client().call(instance, &request, &Asked::done, &asked, nullptr), SY_OK);
+  reach_ourselves();
+  EXPECT_EQ(asked.outcome(), (Outcome{SY_OK, "", "\x80"}));
+}
+
 TEST_F(NetrpcClient, DialsWithWhatTheRequestSays) {
   const struct {
     sy_dial_tls tls;
