@@ -19,6 +19,9 @@ constexpr std::chrono::seconds kSyncLimit{1};
 // An observer that has kept their one thread for so long hangs.
 constexpr std::chrono::seconds kObserverLimit{5};
 
+// For other plugins to return from reads that were given up; none of them can read meanwhile.
+constexpr std::chrono::seconds kForeignReadsLimit{2};
+
 /// Throws Failure.
 void write_some(const std::string& directory) {
   constexpr std::size_t kBytes = 256 * 1024;
@@ -70,6 +73,7 @@ Instance::Instance(Host host, std::string_view config)
 }
 
 void Instance::activate() {
+  foreign_reads_.admit();
   server_.open();
   archives_.open();
   streams_.begin();
@@ -122,6 +126,23 @@ void Instance::try_disk() {
   ended.get();
 }
 
+/// Ends the reads of other plugins and the archives. Throws Failure, and then both go on.
+void Instance::shut_others_out() {
+  try {
+    if (!foreign_reads_.give_up(kForeignReadsLimit)) {
+      throw Failure{
+          SY_TIMED_OUT,
+          "another plugin does not return from a read of the state, which no version could open "
+          "meanwhile: ask again once it has, or restart the server"};
+    }
+    archives_.close();
+  } catch (const std::exception&) {
+    foreign_reads_.admit();
+    server_.observers().wake_all(); // who could not read waits for a catalog that does not come
+    throw;
+  }
+}
+
 void Instance::quiesce(const StateSink& sink) {
   const auto& directory = server_.config().data_dir;
   if (const auto found = damage(); !found.empty() && identity_of(directory).second != 0) {
@@ -131,7 +152,7 @@ void Instance::quiesce(const StateSink& sink) {
             " away and ask again, then raft makes it anew: " + found};
   }
   try_disk();
-  archives_.close();
+  shut_others_out();
   streams_.end();
   server_.let_go();
   try {

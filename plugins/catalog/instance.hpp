@@ -7,6 +7,7 @@
 #include <plugins/catalog/endpoints/endpoints.hpp>
 #include <plugins/catalog/grpc/services.hpp>
 #include <plugins/catalog/grpc/streams.hpp>
+#include <plugins/catalog/interface/foreign_reads.hpp>
 #include <plugins/catalog/server.hpp>
 
 #include <chrono>
@@ -63,11 +64,15 @@ public:
 
   [[nodiscard]] Server& server() noexcept { return server_; }
 
+  [[nodiscard]] ForeignReads& foreign_reads() noexcept { return foreign_reads_; }
+
 private:
   [[nodiscard]] std::string damage() const; ///< that a read has met; empty: none
   [[nodiscard]] std::vector<std::byte> handed_over();
   void try_disk();
+  void shut_others_out();
 
+  ForeignReads foreign_reads_;
   Server server_;
   Endpoints endpoints_;
   ArchiveConnections archives_;

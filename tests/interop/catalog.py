@@ -179,6 +179,18 @@ class Catalog(Clustered):
         command("plugin", "swap", "catalog", "--socket", member.server.socket)
         member.server.wait_for_line("plugin.reader: given up")
 
+    def test_a_swap_is_refused_for_a_read_that_hangs(self):
+        member = self.with_an_endless_read({"hangs": True})
+        until(member.serves, "a leader")
+        refusal = command("plugin", "swap", "catalog", "--socket", member.server.socket, expected=1)
+        self.assertIn("another plugin does not return from a read", refusal)
+        self.ask(member, "KVS.Apply", {"Op": "set", "DirEnt": {"Key": "still"}})
+        self.assertTrue(self.ask(member, "KVS.Get", {"Key": "still"})["Entries"])
+
+        since = len(member.server.lines)  # other plugins may read again
+        command("plugin", "swap", "reader", "--socket", member.server.socket)
+        member.server.wait_for_line("plugin.reader: reads", since)
+
     def test_a_version_leaves_although_nothing_is_committed(self):
         with unittest.mock.patch.dict(os.environ, LD_PRELOAD=os.environ["INTEROP_STILL_DISK"]):
             (member,) = self.cluster(1)

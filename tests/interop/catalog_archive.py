@@ -288,6 +288,10 @@ class Archives(Clustered):
 
     def test_no_swap_cuts_a_restore_that_raft_has(self):
         (leader,) = self.cluster(1)
+        leader.kill()
+        leader.plugins["reader"] = {"library": "catalog_reader.so", "config": {"observes": True}}
+        leader.start()
+        leader.server.wait_for_line("plugin.reader: reads")
         until(lambda: put(leader.at, "a/key", VALUE), "a leader")
         _, archive = ask(leader.at)
         leader.server.file.write_text(leader.server.file.read_text().replace('"1s"', '"60s"'))
@@ -302,7 +306,9 @@ class Archives(Clustered):
             try:
                 restore = beside.submit(ask, leader.at, body=archive, Op=RESTORE)
                 until(lambda: leader.server.metrics()["switchyard_raft_snapshots_received_total"], "raft has the state")
+                since = len(leader.server.lines)
                 self.assertIn("a backup is being restored", command(*swap, expected=1))
+                leader.server.wait_for_line("plugin.reader: reads", since)  # it was given up for nothing
             finally:
                 follower.server.child.send_signal(signal.SIGCONT)
             self.assertEqual(restore.result()[0]["Error"], b"")

@@ -85,6 +85,12 @@ void Observers::lead(bool leads) {
   }
 }
 
+void Observers::wake_all() {
+  const std::lock_guard lock{mutex_};
+  for (const auto& [_, observer] : bound_)
+    wake(observer);
+}
+
 std::optional<std::string> Observers::hanging(std::chrono::nanoseconds limit) {
   const std::lock_guard lock{mutex_};
   if (!told_ || Workers::Clock::now() - told_since_ < limit) return std::nullopt;

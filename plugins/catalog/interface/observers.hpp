@@ -40,6 +40,9 @@ public:
   /// Whether this server leads, with everything in its state that was committed before.
   void lead(bool leads);
 
+  /// Tells every one as of a change.
+  void wake_all();
+
   /// The key of the one that has not returned for `limit` from being told.
   [[nodiscard]] std::optional<std::string> hanging(std::chrono::nanoseconds limit);
 

@@ -91,10 +91,12 @@ Server& server_of(void* provider) {
 sy_status read(void* provider, sy_catalog_read read, void* context) {
   return at_boundary([&] {
     const auto& server = server_of(provider);
+    auto& reads = Plugin<Instance>::of(provider).foreign_reads();
+    const auto under_way = reads.begin(); // ends after the state has been let go
     const auto machine = server.machine();
-    if (!machine) return SY_AGAIN;
+    if (!under_way || !machine) return SY_AGAIN;
     const auto restores = machine->restores(); // first: an old state never has the new number
-    WhileOpen state{machine->snapshot(), [&server] { return server.machine() != nullptr; }};
+    WhileOpen state{machine->snapshot(), [&] { return reads.admitted() && server.machine(); }};
     sy_catalog_reader reader{};
     reader.struct_size = sizeof reader;
     reader.provider_data = static_cast<Reader*>(&state);

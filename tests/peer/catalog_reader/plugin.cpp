@@ -1,4 +1,5 @@
-// Logs when its read has begun, and how it has ended. With any config it reads as an observer.
+// Logs when its read has begun, and how it has ended. With the key `observes` in its config it
+// reads as an observer; with `hangs` it asks for nothing, and so cannot be given up.
 #include <switchyard/catalog/state.hpp>
 #include <switchyard/plugin.hpp>
 #include <switchyard/threads.hpp>
@@ -13,8 +14,9 @@ using namespace switchyard;
 
 class EndlessReader {
 public:
-  EndlessReader(Host host, std::string_view config) : host_{host}, catalog_{host} {
-    if (config != "{}") observer_.emplace(host_, "reader", "nodes", *this);
+  EndlessReader(Host host, std::string_view config)
+      : host_{host}, catalog_{host}, hangs_{config.find("hangs") != config.npos} {
+    if (config.find("observes") != config.npos) observer_.emplace(host_, "reader", "nodes", *this);
   }
 
   static void check_config(std::string_view) {}
@@ -27,6 +29,7 @@ public:
 
   void stop() {
     stops_ = true;
+    stops_.notify_all();
     thread_.join();
   }
 
@@ -34,6 +37,7 @@ private:
   void read() const {
     const auto status = catalog_.read([this](const CatalogReader& state) {
       host_.log(SY_LOG_INFO, "reads");
+      if (hangs_) stops_.wait(false);
       while (!stops_)
         state.get("nodes", "none", [](auto&&...) {});
     });
@@ -42,6 +46,7 @@ private:
 
   const Host host_;
   const CatalogState catalog_;
+  const bool hangs_;
   std::atomic<bool> stops_ = false;
   Thread thread_;
   std::optional<CatalogObserver<EndlessReader>> observer_;
