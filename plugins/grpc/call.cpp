@@ -248,6 +248,11 @@ std::chrono::nanoseconds Call::holds_a_thread(std::chrono::nanoseconds now) noex
   return now - seen_at_;
 }
 
+LiveCall::Delay Call::delay() const noexcept {
+  if (left_ != entered_) return Delay::KeepsAThread;
+  return (facts_ & (kAsked | kFinished)) == kAsked ? Delay::NotFinishedWhenAsked : Delay::None;
+}
+
 /// No cancel ends a send that gRPC has begun to write to a socket that takes nothing.
 void Call::end_connection() const noexcept {
   if (const auto descriptor = descriptor_in(incoming_.peer())) ::shutdown(*descriptor, SHUT_RDWR);

@@ -40,6 +40,7 @@ public:
   void cut() noexcept override;
   [[nodiscard]] std::chrono::nanoseconds
   holds_a_thread(std::chrono::nanoseconds now) noexcept override;
+  [[nodiscard]] Delay delay() const noexcept override;
 
   [[nodiscard]] std::string_view method() const noexcept override { return incoming_.method(); }
 

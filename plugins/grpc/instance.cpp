@@ -297,10 +297,10 @@ void Instance::stop() {
   lock.unlock();
   if (!ended) {
     const auto method = live_calls_.unfinished();
+    if (method.empty()) throw Failure{SY_TIMED_OUT, "calls that were told to end have not ended"};
     throw Failure{
         SY_TIMED_OUT,
-        (method.empty() ? "a service" : "the service of " + method) +
-            " has not finished a call that it was told to end"};
+        "the service of " + method + " has not finished a call that it was told to end"};
   }
   shutdown_.join();
   client_.stop();

@@ -71,11 +71,18 @@ std::string LiveCalls::hanging(std::chrono::nanoseconds now, std::chrono::nanose
 }
 
 std::string LiveCalls::unfinished() {
+  std::string method;
+  auto worst = LiveCall::Delay::None;
   for (auto& shard : shards_) {
     const std::lock_guard lock{shard.mutex};
-    if (!shard.calls.empty()) return std::string{shard.calls.front().method()};
+    for (const auto& call : shard.calls) {
+      const auto delay = call.delay();
+      if (delay <= worst) continue;
+      worst = delay;
+      method = call.method();
+    }
   }
-  return {};
+  return method;
 }
 
 } // namespace switchyard::grpc

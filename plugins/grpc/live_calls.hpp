@@ -38,6 +38,11 @@ public:
   [[nodiscard]] virtual std::chrono::nanoseconds
   holds_a_thread(std::chrono::nanoseconds now) noexcept = 0;
 
+  /// What its service does that keeps it from ending, the worst last: others wait for a thread.
+  enum class Delay : std::uint8_t { None, NotFinishedWhenAsked, KeepsAThread };
+
+  [[nodiscard]] virtual Delay delay() const noexcept = 0;
+
   /// "/package.Service/Method"
   [[nodiscard]] virtual std::string_view method() const noexcept = 0;
 
@@ -79,7 +84,7 @@ public:
   /// else empty.
   [[nodiscard]] std::string hanging(std::chrono::nanoseconds now, std::chrono::nanoseconds limit);
 
-  /// The method of any of them; empty when there is none.
+  /// The method of one with the worst LiveCall::Delay; empty when none has any.
   [[nodiscard]] std::string unfinished();
 
 private:

@@ -161,10 +161,10 @@ void Instance::stop() {
   const auto is_left = [&](const auto& share) { return share->loop.answering.have_left(limit); };
   if (quiet && local_calls_.wait(limit) && std::ranges::all_of(shares_, is_left)) return;
   const auto method = unanswered();
+  if (method.empty()) throw Failure{SY_TIMED_OUT, "calls that were told to end have not ended"};
   throw Failure{
       SY_TIMED_OUT,
-      (method.empty() ? "an endpoint" : "the endpoint of " + method) +
-          " has not answered a call that it was told to end"};
+      "the endpoint of " + method + " has not answered a call that it was told to end"};
 }
 
 /// Under the lock.

@@ -118,7 +118,10 @@ bool LocalCalls::wait(std::chrono::steady_clock::time_point limit) {
 
 std::string LocalCalls::unanswered() {
   const std::lock_guard lock{mutex_};
-  return open_.empty() ? "" : open_.front().method();
+  for (const auto& call : open_) {
+    if (!call.is_answered()) return call.method();
+  }
+  return {};
 }
 
 // From here on cancel_all() does not find it.

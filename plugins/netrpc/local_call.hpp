@@ -48,6 +48,9 @@ public:
     if (state_.fetch_or(kCancelled) == kBegun) endpoint_.cancel(this);
   }
 
+  /// Its caller may still be being told.
+  [[nodiscard]] bool is_answered() const noexcept { return (state_ & kAnswered) != 0; }
+
   [[nodiscard]] const std::string& method() const noexcept { return method_; }
 
   [[nodiscard]] const sy_registration* registration() const noexcept {

@@ -267,6 +267,26 @@ TEST_F(GrpcLifecycle, NamesTheMethodThatKeepsItFromStopping) {
   finish(call, SY_GRPC_OK);
 }
 
+TEST_F(GrpcLifecycle, NamesTheMethodThatKeepsTheThreadAndNoneThatWaitsForIt) {
+  Client client{open()};
+  std::vector<decltype(client.begin(kUnary, ""))> outcomes;
+  std::vector<sy_grpc_call*> calls;
+  for (int count = 0; count < 32; ++count) {
+    outcomes.push_back(client.begin("/test.Service/ServerStream", ""));
+    calls.push_back(service.take().call);
+  }
+  std::promise<void> gate;
+  service.inside([opened = gate.get_future().share()](sy_grpc_call*) { opened.wait(); });
+  outcomes.push_back(client.begin(kUnary, ""));
+  calls.push_back(service.take().call);
+
+  EXPECT_EQ(plugin->stop(instance, &error), SY_TIMED_OUT);
+  EXPECT_THAT(error.text, HasSubstr("the service of " + kUnary + " has not finished"));
+  gate.set_value();
+  for (auto* const call : calls)
+    finish(call, SY_GRPC_OK);
+}
+
 TEST_F(GrpcLifecycle, IsGoneWhenItIsStopped) {
   EXPECT_TRUE(Client{open()}.call("/switchyard.status.v1.Status/Ping", "").status.ok());
   host.closed(2);

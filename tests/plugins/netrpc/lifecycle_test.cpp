@@ -6,6 +6,7 @@
 
 #include <proto/yamux/header.hpp>
 
+#include <barrier>
 #include <thread>
 #include <utility>
 
@@ -328,6 +329,23 @@ TEST_F(NetrpcLifecycle, NamesTheMethodThatKeepsItFromStopping) {
   EXPECT_EQ(plugin->stop(instance, &error), SY_TIMED_OUT);
   EXPECT_THAT(error.text, HasSubstr("the endpoint of Silent.Get has not answered"));
   reply(kept, "\xc3");
+}
+
+TEST_F(NetrpcLifecycle, BlamesNoEndpointForACallerThatKeepsItsAnswer) {
+  Endpoint endpoint;
+  offer("KVS.Get", endpoint);
+  std::barrier told{2};
+  const auto keep = [](void* context, sy_status, sy_string, sy_bytes) {
+    auto& steps = *static_cast<std::barrier<>*>(context);
+    steps.arrive_and_wait();
+    steps.arrive_and_wait();
+  };
+  ASSERT_EQ(endpoints().invoke(instance, text("KVS.Get"), {"\x80", 1}, keep, &told), SY_OK);
+  const std::jthread registrant{[&] { reply(endpoint.take(), "\xc3"); }};
+  told.arrive_and_wait();
+  EXPECT_EQ(plugin->stop(instance, &error), SY_TIMED_OUT);
+  EXPECT_STREQ(error.text, "calls that were told to end have not ended");
+  told.arrive_and_wait();
 }
 
 // An endpoint that hangs in a call of the control thread has the host give the plugin up, with
