@@ -1,3 +1,5 @@
+#include "one_provider.hpp"
+
 #include <switchyard/interfaces.hpp>
 #include <switchyard/netrpc/endpoints.hpp>
 #include <switchyard/netrpc/invoker.hpp>
@@ -220,27 +222,11 @@ struct Invoked {
         answer = [=](std::string_view error) { done(context, SY_OK, to_c(error), body); };
         return SY_OK;
       }};
-
-  static constexpr sy_interfaces kInterfaces{
-      sizeof(sy_interfaces),
-      0,
-      [](const sy_host*, const char* id, sy_interface** handle, sy_error*) -> sy_status {
-        EXPECT_STREQ(id, SY_NETRPC_ENDPOINTS);
-        *handle = reinterpret_cast<sy_interface*>(&answer);
-        return SY_OK;
-      },
-      [](sy_interface*) {},
-      [](sy_interface*, sy_lease* lease) -> sy_status {
-        *lease = {&kEndpoints, nullptr, nullptr};
-        return SY_OK;
-      },
-      [](sy_lease*) {},
-      nullptr};
 };
 
 TEST(NetrpcInvoker, KeepsWhomItIsToTellUntilTheCallHasEnded) {
   FakeHost fake;
-  fake.offer(SY_INTERFACES, &Invoked::kInterfaces);
+  provide(fake, SY_NETRPC_ENDPOINTS, &Invoked::kEndpoints);
   const NetrpcInvoker invoker{Host{fake.get()}};
   const auto body = std::as_bytes(std::span{std::string_view{"ping"}});
   const auto replied = std::make_shared<std::size_t>(0);

@@ -1,4 +1,6 @@
 // Whoever calls through an interface stays until its calls are answered.
+#include "one_provider.hpp"
+
 #include <switchyard/catalog/state.hpp>
 #include <switchyard/netrpc/invoker.hpp>
 #include <switchyard/outstanding.hpp>
@@ -32,12 +34,10 @@ TEST(Outstanding, CountsATokenUntilItsLastCopyHasGone) {
 /// One provider, whose one call ends when the test says so.
 class AwaitedCall : public testing::Test {
 protected:
-  AwaitedCall() { fake_.offer(SY_INTERFACES, &kInterfaces); }
-
   /// Lets `call(consumer, done)` begin it through `provided`, and destroys the consumer meanwhile.
   template <class Consumer>
-  void expect_to_wait(const auto& provided, auto call) {
-    table = &provided;
+  void expect_to_wait(const char* id, const auto& provided, auto call) {
+    provide(fake_, id, &provided);
     std::optional consumer{Consumer{Host{fake_.get()}}}; // moved
     bool told = false;
     ASSERT_EQ(call(*consumer, [&](const auto&) { told = true; }), SY_OK);
@@ -57,23 +57,6 @@ protected:
   static inline std::function<void()> answer;
 
 private:
-  static inline const void* table = nullptr;
-
-  static constexpr sy_interfaces kInterfaces{
-      sizeof(sy_interfaces),
-      0,
-      [](const sy_host*, const char*, sy_interface** handle, sy_error*) -> sy_status {
-        *handle = reinterpret_cast<sy_interface*>(&table);
-        return SY_OK;
-      },
-      [](sy_interface*) {},
-      [](sy_interface*, sy_lease* lease) -> sy_status {
-        *lease = {table, nullptr, nullptr};
-        return SY_OK;
-      },
-      [](sy_lease*) {},
-      nullptr};
-
   peer::FakeHost fake_;
 };
 
@@ -83,8 +66,9 @@ TEST_F(AwaitedCall, KeepsANetrpcInvoker) {
     answer = [=] { done(context, SY_OK, {}, {}); };
     return SY_OK;
   };
-  expect_to_wait<NetrpcInvoker>(
-      netrpc, [](const auto& invoker, auto done) { return invoker.invoke("A.B", {}, done); });
+  expect_to_wait<NetrpcInvoker>(SY_NETRPC_ENDPOINTS, netrpc, [](const auto& invoker, auto done) {
+    return invoker.invoke("A.B", {}, done);
+  });
 }
 
 TEST_F(AwaitedCall, KeepsARaftConsensus) {
@@ -92,8 +76,9 @@ TEST_F(AwaitedCall, KeepsARaftConsensus) {
   raft.barrier = [](void*, std::uint64_t, sy_raft_done done, void* context) {
     return keep(done, context);
   };
-  expect_to_wait<RaftConsensus>(
-      raft, [](const auto& consensus, auto done) { return consensus.barrier({}, done); });
+  expect_to_wait<RaftConsensus>(SY_RAFT_CONSENSUS, raft, [](const auto& consensus, auto done) {
+    return consensus.barrier({}, done);
+  });
 }
 
 TEST_F(AwaitedCall, KeepsACatalogState) {
@@ -102,8 +87,9 @@ TEST_F(AwaitedCall, KeepsACatalogState) {
       [](void*, std::uint32_t, sy_bytes, std::uint64_t, sy_raft_done done, void* context) {
         return keep(done, context);
       };
-  expect_to_wait<CatalogState>(
-      catalog, [](const auto& state, auto done) { return state.propose(0, {}, {}, done); });
+  expect_to_wait<CatalogState>(SY_CATALOG_STATE, catalog, [](const auto& state, auto done) {
+    return state.propose(0, {}, {}, done);
+  });
 }
 
 } // namespace
