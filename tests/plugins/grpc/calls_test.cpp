@@ -484,6 +484,7 @@ TEST_F(GrpcCalls, TellsNoEndOfMessagesThatWereDropped) {
   for (std::uint32_t call = 0; call < kCalls; ++call)
     EXPECT_NE(first.wait().status, SY_CLOSED);
   service.ended(kCalls);
+  bring_down(); // while `method` is there: a call looks at it until it has left the registrant
 }
 
 TEST_F(GrpcCalls, CancelsRequestsThatEndWithTrailers) {
