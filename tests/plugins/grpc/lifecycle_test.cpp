@@ -107,7 +107,7 @@ TEST_F(GrpcLifecycle, ForgetsWhatIsRemoved) {
   auto again = client.begin(kUnary, "");
   finish(next.take().call, SY_GRPC_OK, "next");
   EXPECT_EQ(again.get().message, "next");
-  next.ended(1);
+  bring_down(); // while `next` is there
 }
 
 TEST_F(GrpcLifecycle, IsDrainedAtOnceWhenItHasNothing) {
@@ -268,16 +268,16 @@ TEST_F(GrpcLifecycle, NamesTheMethodThatKeepsItFromStopping) {
 }
 
 TEST_F(GrpcLifecycle, NamesTheMethodThatKeepsTheThreadAndNoneThatWaitsForIt) {
-  Client client{open()};
-  std::vector<decltype(client.begin(kUnary, ""))> outcomes;
+  constexpr std::uint32_t kStreams = 32;
+  Http2Peer client{open()}; // Client would take a thread for each: see tests/tsan.supp
   std::vector<sy_grpc_call*> calls;
-  for (int count = 0; count < 32; ++count) {
-    outcomes.push_back(client.begin("/test.Service/ServerStream", ""));
+  for (std::uint32_t stream = 1; stream < 2 * kStreams; stream += 2) {
+    client.call(stream, "/test.Service/ServerStream");
     calls.push_back(service.take().call);
   }
   std::promise<void> gate;
   service.inside([opened = gate.get_future().share()](sy_grpc_call*) { opened.wait(); });
-  outcomes.push_back(client.begin(kUnary, ""));
+  client.call(2 * kStreams + 1, kUnary);
   calls.push_back(service.take().call);
 
   EXPECT_EQ(plugin->stop(instance, &error), SY_TIMED_OUT);
