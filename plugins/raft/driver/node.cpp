@@ -499,6 +499,12 @@ void Node::health() {
         "the state machine has not returned from a batch for three io_timeout, and nothing is "
         "applied meanwhile: if it hangs, roll its plugin back and restart the server"};
   }
+  if (caller_stands_still()) {
+    throw Failure{
+        SY_TIMED_OUT,
+        "another plugin has not returned from being told the end of a call for three io_timeout, "
+        "and commands may wait for it: if it hangs, roll that plugin back and restart the server"};
+  }
   if (!machine_error_.empty())
     throw Failure{SY_INTERNAL, "nothing more is applied: " + machine_error_};
   if (!snapshot_error_.empty()) throw Failure{SY_INTERNAL, snapshot_error_};

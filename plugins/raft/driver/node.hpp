@@ -10,6 +10,7 @@
 #include <plugins/raft/driver/machine.hpp>
 #include <plugins/raft/driver/metrics.hpp>
 #include <plugins/raft/driver/stored.hpp>
+#include <plugins/raft/driver/tellings.hpp>
 #include <plugins/raft/driver/wire.hpp>
 
 #include <array>
@@ -28,8 +29,8 @@ struct NodeSettings {
   std::uint64_t snapshot_bytes = 128U << 20; ///< bounds both: see log_allowance()
   std::uint64_t entry_bytes_max = 64U << 20;
   std::chrono::nanoseconds write_limit = std::chrono::seconds{10}; ///< then the disk stands still
-  std::chrono::nanoseconds apply_limit = std::chrono::seconds{30}; ///< and the state machine
-  /// How long quiet() waits for the disk and for the state machine; the host waits for 10 s.
+  std::chrono::nanoseconds apply_limit = std::chrono::seconds{30}; ///< and another plugin's code
+  /// How long quiet() waits for the disk and for other plugins; the host waits for 10 s.
   std::chrono::nanoseconds quiet_limit = std::chrono::seconds{4};
   /// Of one sync before a hand-over: opening the directory takes some six, within those 10 s too.
   std::chrono::nanoseconds sync_limit = std::chrono::seconds{1};
@@ -114,7 +115,7 @@ public:
   void step_aside();
 
   /// Lets nothing change any more, and returns once all is durable, the answers that have waited
-  /// for that are posted to their loops, and the state machine is in no call. Throws Failure.
+  /// for that are posted to their loops, and no code of another plugin runs. Throws Failure.
   [[nodiscard]] HandOver quiet();
 
   /// Takes no event any more: when quiet() has failed, before go_on().
@@ -339,10 +340,11 @@ private:
   void machine_failed(std::string text);
   [[nodiscard]] std::uint64_t silence() const; ///< sy_raft_state.last_contact; under the lock
   [[nodiscard]] bool machine_stands_still() const;
+  [[nodiscard]] bool caller_stands_still() const;
   void give_way();
   void tell_leadership(std::unique_lock<std::mutex>& lock);
   void machine_has(std::optional<std::uint64_t> applied, std::uint64_t restored);
-  void tell_callers(const Effects& effects) const;
+  void tell_callers(const Effects& effects);
   void tell_ended(const Effects& effects, std::unique_lock<std::mutex>& lock);
   void restore_received(std::unique_lock<std::mutex>& lock);
   [[nodiscard]] std::uint64_t log_allowance() const;
@@ -365,6 +367,7 @@ private:
   const Metrics& metrics_;
   NodeSettings settings_;
   Network& network_;
+  Tellings tellings_;
 
   std::mutex mutex_; ///< of everything below it
   std::optional<DirectoryLock> lock_;

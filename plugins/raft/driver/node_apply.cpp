@@ -230,11 +230,13 @@ bool Node::lacks_no_command(std::uint64_t applied, std::uint64_t last) {
   return marked && !*marked;
 }
 
-void Node::tell_callers(const Effects& effects) const {
+void Node::tell_callers(const Effects& effects) {
   if (effects.finished.empty()) return;
-  call_back(host_, [&] {
-    for (const auto& finished : effects.finished)
-      finished.tell();
+  tellings_.run([&]() noexcept {
+    call_back(host_, [&] {
+      for (const auto& finished : effects.finished)
+        finished.tell();
+    });
   });
 }
 
@@ -263,6 +265,11 @@ bool Node::machine_stands_still() const {
          std::chrono::steady_clock::now() - *applies_since_ > settings_.apply_limit;
 }
 
+/// It may keep the thread that applies, or the one that writes.
+bool Node::caller_stands_still() const {
+  return tellings_.longest() > settings_.apply_limit;
+}
+
 /// A leader that applies nothing lets every command time out: another one is to lead, if there is
 /// one. Not at once again, in case that no server can apply.
 void Node::give_way() {
@@ -272,8 +279,8 @@ void Node::give_way() {
   if (machine_) machine_seen_ = time;
   const auto machine_left =
       machine_seen_ && time > *machine_seen_ + kElectionsToReturn * settings_.core.election_timeout;
-  const auto applies_nothing =
-      !machine_error_.empty() || machine_left || machine_stands_still() || disk_stands_still();
+  const auto applies_nothing = !machine_error_.empty() || machine_left || machine_stands_still() ||
+                               caller_stands_still() || disk_stands_still();
   if (!applies_nothing || leader_.role != Role::Leader || time < gives_way_after_) return;
   gives_way_after_ = time + kElections * settings_.core.election_timeout;
   static_cast<void>(loops_.post(kHome, [this] { leave([] {}); })); // which waits for no disk

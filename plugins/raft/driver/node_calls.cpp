@@ -98,6 +98,7 @@ std::uint64_t Node::silence() const {
     const auto stands = std::chrono::steady_clock::now() - *applies_since_;
     contact = std::min<Time>(contact, now() - stands);
   }
+  if (caller_stands_still()) contact = std::min<Time>(contact, now() - tellings_.longest());
   return static_cast<std::uint64_t>(std::chrono::nanoseconds{now() - contact}.count());
 }
 

@@ -102,12 +102,22 @@ HandOver Node::quiet() {
       static_cast<void>(loops_.post(loop, [this, loop] { flush(loop); }));
   }
   // let_go() would wait for it as long as it takes, and there is no way back from there.
-  if (!progress_.wait_until(lock, limit, [this] { return !machine_runs_ && !taking_snapshot_; })) {
+  const bool idle =
+      progress_.wait_until(lock, limit, [this] { return !machine_runs_ && !taking_snapshot_; });
+  const bool machine_runs = machine_runs_; // also while it tells who has proposed
+  lock.unlock();                           // who is told may call again
+  if (!tellings_.wait_until(limit)) {
     throw Failure{
         SY_BUSY,
-        machine_runs_ ? "a call of the state machine has not returned: try again when it has"
-                      : "a snapshot is still being written: try again when it is"};
+        "another plugin has not returned from being told the end of a call: try again when it has"};
   }
+  if (!idle) {
+    throw Failure{
+        SY_BUSY,
+        machine_runs ? "a call of the state machine has not returned: try again when it has"
+                     : "a snapshot is still being written: try again when it is"};
+  }
+  lock.lock();
   led_ = core_->role() == Role::Leader;
   return {
       settings_.core.id,

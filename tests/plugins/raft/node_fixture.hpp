@@ -228,9 +228,10 @@ protected:
   template <class Is>
   [[nodiscard]] static bool comes(Is is) {
     const auto limit = std::chrono::steady_clock::now() + std::chrono::seconds{60};
-    while (!is() && std::chrono::steady_clock::now() < limit)
-      std::this_thread::yield();
-    return is();
+    for (; !is(); std::this_thread::yield()) {
+      if (std::chrono::steady_clock::now() >= limit) return false;
+    }
+    return true;
   }
 
   /// Begins a call; its end comes later.

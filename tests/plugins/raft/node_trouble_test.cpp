@@ -506,7 +506,7 @@ protected:
 
 TEST_F(RaftTroubleWithoutPatience, IsNotWellWhileItsStateMachineDoesNotReturn) {
   lead_with_one();
-  EXPECT_EQ(trouble(), "");
+  EXPECT_TRUE(comes([&] { return trouble().empty(); }));
   std::unique_lock busy{one.busy};
   one.applies = false;
   auto applied = begin_call(Call::Propose{"b", {}});
@@ -514,7 +514,85 @@ TEST_F(RaftTroubleWithoutPatience, IsNotWellWhileItsStateMachineDoesNotReturn) {
   EXPECT_THAT(trouble(), testing::HasSubstr("the state machine has not returned"));
   busy.unlock();
   EXPECT_EQ(applied.get().result, "2");
-  EXPECT_EQ(trouble(), "");
+  EXPECT_TRUE(comes([&] { return trouble().empty(); })); // once our `done` has returned
+}
+
+/// Beside a caller whose `done` does not return before the test ends, or lets it.
+class RaftTroubleWithACaller : public RaftTrouble {
+protected:
+  void TearDown() override {
+    let_it_return();
+    node->end(); // while `hangs` is there
+  }
+
+  void let_it_return() {
+    hangs = false;
+    hangs.notify_all();
+  }
+
+  /// As the only voter: any call may be too slow, and it must have nobody to give way to.
+  void lead_without_patience() {
+    auto impatient = settings();
+    impatient.apply_limit = 0s;
+    node = std::make_unique<Node>(Host{host.get()}, metrics, impatient, agreeable);
+    agreeable.node = node.get();
+    node->begin(founders(1));
+    node->bind(one.machine());
+    ASSERT_TRUE(adds_nonvoter("s2"));
+  }
+
+  template <class What>
+  void hang_in_the_end_of(What what) {
+    const auto done = [](void* context, sy_status, std::uint64_t, sy_bytes, const sy_error*) {
+      auto& flag = *static_cast<std::atomic<bool>*>(context);
+      flag = true;
+      flag.wait(true);
+    };
+    ASSERT_EQ(node->call({std::move(what), node->now() + 1h, done, &hangs}), SY_OK);
+    ASSERT_TRUE(comes([this] { return hangs.load(); }));
+  }
+
+  std::atomic<bool> hangs = false;
+};
+
+TEST_F(RaftTroubleWithACaller, IsNotWellWhileItHangs) {
+  lead_without_patience();
+  hang_in_the_end_of(Call::Propose{"a", {}});
+  EXPECT_THAT(trouble(), testing::HasSubstr("has not returned from being told the end of a call"));
+  let_it_return();
+  EXPECT_EQ(apply("b"), "2");
+  EXPECT_TRUE(comes([&] { return trouble().empty(); }));
+}
+
+TEST_F(RaftTroubleWithACaller, LetsAnotherServerLeadWhileItHangs) {
+  lead_without_patience();
+  hang_in_the_end_of(Call::Propose{"a", {}});
+  const ServerChange promotion{ServerChange::Kind::AddVoter, "s2", "s2:1", 0};
+  static_cast<void>(begin_call(promotion));
+  EXPECT_TRUE(comes([&] { // it may have tried while it was alone, and does not again at once
+    host.advance(kSecond / 10);
+    host.settle();
+    return agreeable.asked.load();
+  }));
+}
+
+TEST_F(RaftTroubleWithACaller, RefusesAHandOverWhileItHangs) {
+  auto impatient = settings();
+  impatient.quiet_limit = 0s;
+  lead_an_agreeable_one(impatient);
+  hang_in_the_end_of(Call::Snapshot{});
+  const auto refusal = [this] {
+    try {
+      static_cast<void>(node->quiet());
+      return std::string{};
+    } catch (const Failure& failure) {
+      return std::string{failure.what()};
+    }
+  };
+  // Without patience it may first be refused for a write that is about to end.
+  EXPECT_TRUE(comes([&] { return refusal().find("told the end of a call") != std::string::npos; }));
+  host.on_loop(0, [this] { node->go_on(); });
+  EXPECT_EQ(apply("b"), "2");
 }
 
 /// Commands that take 1000 bytes of the log, of which ten make `snapshot_bytes`.
