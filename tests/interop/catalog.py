@@ -179,6 +179,11 @@ class Catalog(Clustered):
         command("plugin", "swap", "catalog", "--socket", member.server.socket)
         member.server.wait_for_line("plugin.reader: given up")
 
+    def test_a_swap_needs_no_caller_to_return_from_the_answer_to_a_query(self):
+        member = self.with_an_endless_read({"invokes": True})
+        command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
+
     def test_a_swap_is_refused_for_a_read_that_hangs(self):
         member = self.with_an_endless_read({"hangs": True})
         until(member.serves, "a leader")

@@ -101,13 +101,14 @@ void renew(
     Router::Here) {
   const auto machine = server.machine();
   if (!machine) return server.held_calls().take(call);
-  const auto state = machine->snapshot();
+  auto state = machine->snapshot();
   consul::IndexedSessions reply;
   reply.index = get_index(*state, kSessionsIndex);
   if (auto session = sessions::get(*state, id_of(request))) {
     server.session_timers().restart(session->id, session->ttl);
     reply.sessions.emplace().push_back(*std::move(session));
   }
+  state.reset(); // as in Queries::run()
   reply_structure(*call, reply);
 }
 

@@ -81,13 +81,14 @@ void Queries::run(const QueryPointer& query, bool last) {
   try {
     for (;;) {
       last = last || watches_.replacements() != query->replacements; // its index may be lower then
-      const auto state = state_();
+      auto state = state_();
       if (!state) return leave(*query);
       Interest interest;
       std::vector<std::byte> body;
       const auto index =
           query->evaluate(WhileOpen{state, stays}, interest, last ? 0 : query->above, body);
       if (last || index > query->above) {
+        state.reset(); // a caller in this process that hangs in its answer would keep it open
         query->call->reply(body);
         return finish(*query);
       }

@@ -1,10 +1,13 @@
 // Logs when its read has begun, and how it has ended. With the key `observes` in its config it
-// reads as an observer; with `hangs` it asks for nothing, and so cannot be given up.
+// reads as an observer; with `hangs` it asks for nothing, and so cannot be given up; with
+// `invokes` it reads through net/rpc, and does not return from being told the answer.
 #include <switchyard/catalog/state.hpp>
+#include <switchyard/netrpc/invoker.hpp>
 #include <switchyard/plugin.hpp>
 #include <switchyard/threads.hpp>
 
 #include <atomic>
+#include <future>
 #include <optional>
 #include <switchyard_manifest.h>
 
@@ -16,6 +19,7 @@ class EndlessReader {
 public:
   EndlessReader(Host host, std::string_view config)
       : host_{host}, catalog_{host}, hangs_{config.find("hangs") != config.npos} {
+    if (config.find("invokes") != config.npos) netrpc_.emplace(host_);
     if (config.find("observes") != config.npos) observer_.emplace(host_, "reader", "nodes", *this);
   }
 
@@ -24,7 +28,7 @@ public:
   void changed(std::uint64_t, bool) const { read(); }
 
   void activate() {
-    if (!observer_) thread_ = Thread{host_, "reader", [this] { read(); }};
+    if (!observer_) thread_ = Thread{host_, "reader", [this] { netrpc_ ? invoke() : read(); }};
   }
 
   void stop() {
@@ -44,10 +48,29 @@ private:
     host_.log(SY_LOG_INFO, status == SY_AGAIN ? "given up" : "has ended");
   }
 
+  /// Asks until the catalog has an answer that is no error.
+  void invoke() const {
+    constexpr std::string_view kRequest = "\x81\xa3Key\xa0"; // {"Key": ""}
+    while (!stops_) {
+      const auto told = std::make_shared<std::promise<void>>();
+      const auto answered = told->get_future();
+      const auto done = [this, told](const NetrpcOutcome& outcome) {
+        if (outcome.status == SY_OK && outcome.error.empty()) {
+          host_.log(SY_LOG_INFO, "reads");
+          stops_.wait(false);
+        }
+        told->set_value();
+      };
+      if (netrpc_->invoke("KVS.List", std::as_bytes(std::span{kRequest}), done) == SY_OK)
+        answered.wait();
+    }
+  }
+
   const Host host_;
   const CatalogState catalog_;
   const bool hangs_;
   std::atomic<bool> stops_ = false;
+  std::optional<NetrpcInvoker> netrpc_;
   Thread thread_;
   std::optional<CatalogObserver<EndlessReader>> observer_;
 };
