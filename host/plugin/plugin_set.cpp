@@ -178,9 +178,16 @@ struct PluginSet::State {
     std::vector<bool> out;
     for (std::size_t at = 0; at < plugins.size(); ++at)
       out.push_back(failed(at));
-    auto planned = start_order(config, manifests(), out);
-    for (const auto& problem : planned.problems)
-      refused(problem.plugin, problem.refusal);
+    const auto known = manifests();
+    auto planned = start_order(config, known, out);
+    const auto unread = std::ranges::find(known, nullptr);
+    for (auto& [plugin, refusal] : planned.problems) {
+      if (refusal.code == RefusalCode::ProviderMissing && unread != known.end()) {
+        const auto& name = plugins[static_cast<std::size_t>(unread - known.begin())]->name();
+        refusal.text += ", unless it is one that was refused, as plugin " + name;
+      }
+      refused(plugin, refusal);
+    }
     order = std::move(planned.start);
   }
 

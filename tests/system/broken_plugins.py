@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Every broken plugin at once in one server: each gives its one sentence, and net/rpc beside them answers."""
 
+import hashlib
 import os
 import pathlib
 import re
@@ -226,6 +227,16 @@ class BrokenConfigurations(unittest.TestCase):
         self.check(
             ["alarm"],
             ["plugin alarm: requires test.clock/1, which no plugin in {file} provides: add one that does"])
+
+    def test_a_provider_that_is_refused_before_it_is_read(self):
+        found = hashlib.sha256(place("clock").read_bytes()).hexdigest()
+        self.check(
+            ["clock", "alarm"],
+            [f"plugin clock: {directory}/clock.so has sha256 {found}, but at {{clock}} sha256 says {'0' * 64}: install the file that is meant, "
+             "or correct that; a server that runs takes another sha256, and its file, by a reload alone",
+             "plugin alarm: requires test.clock/1, which no plugin in {file} provides: add one that does, "
+             "unless it is one that was refused, as plugin clock"],
+            clock={"sha256": "0" * 64})
 
     def test_a_configuration_that_the_plugin_refuses(self):
         self.check(
