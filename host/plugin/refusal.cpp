@@ -321,7 +321,8 @@ constexpr std::array kSentences{
     Sentence{
         ReloadExclusive,
         "is exclusive, like plugin {}, which is to change too, and a reload hands over one of "
-        "them: reload with the change of one, then with that of the other; one of which only the "
+        "them: restart the server, or reload with the change of one, then with that of the other; "
+        "one of which only the "
         "file is another, not the settings, can also have \"plugin swap\" first"},
     Sentence{
         ReloadTwin,

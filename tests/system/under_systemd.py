@@ -237,8 +237,7 @@ class Unit(Installed):
         callers = self.callers()
         for _ in range(5):
             served = callers.calls
-            switchyard("reload --dry-run --keep")
-            shell("systemctl restart switchyard")
+            shell("cd /etc/switchyard && runuser -u switchyard -- switchyard check && systemctl restart switchyard")
             self.assertTrue(settles(lambda: callers.calls > served + 100))
         self.assertEqual(callers.end(), [])
 
