@@ -185,6 +185,7 @@ private:
       case Function::Start: return make("start()", [&] { return api_->start(instance_, &error); });
       case Function::Activate: return activate(error);
       case Function::Health: return health(error);
+      case Function::HealthAfterTurn: return health_after_turn(error);
       case Function::TakeLast: return take_last();
       case Function::Drain: return drain(call.deadline);
       case Function::AbortAll: return abort_all();
@@ -268,6 +269,16 @@ private:
       return fail(&error, SY_TIMED_OUT, "a loop has had no turn for limits.control_timeout");
     }
     return make("health()", [&] { return api_->health(instance_, &error); });
+  }
+
+  /// For a swap, whose window may be over before health() would find a loop stuck.
+  sy_status health_after_turn(sy_error& error) {
+    const auto share = config_->limits.control_timeout * 3 / 4; // the rest is the plugin's
+    if (instance_services_.loops_left(Clock::now() + share)) return health(error);
+    return fail(
+        &error,
+        SY_TIMED_OUT,
+        "a loop has had no turn for three quarters of limits.control_timeout");
   }
 
   sy_status take_last() {

@@ -205,7 +205,8 @@ std::string_view to_string(Function function) noexcept {
       "drain()",
       "abort_all()",
       "stop() or destroy()",
-      "drain()"};
+      "drain()",
+      "health()"};
   return kNames[static_cast<std::size_t>(function)];
 }
 

@@ -21,7 +21,7 @@ inline constexpr std::size_t kMessageMax = 32'768;
 /// What a text in one can have; of a longer one the beginning is sent.
 inline constexpr std::size_t kTextMax = 5'000;
 
-/// The calls of a plugin that are made in its process; and TakeLast, which comes before Drain.
+/// The calls of a plugin that are made in its process, and two of the host's own.
 enum class Function : std::uint8_t {
   Init,
   Start,
@@ -30,7 +30,8 @@ enum class Function : std::uint8_t {
   Drain,
   AbortAll,
   Stop,
-  TakeLast,
+  TakeLast,        ///< comes before Drain
+  HealthAfterTurn, ///< Health, once every loop has had a turn
   Count
 };
 

@@ -89,6 +89,7 @@ private:
   // The functions of sy_plugin; the control thread's but for serve.
   sy_status init(const sy_host* host, sy_string settings, sy_error* error);
   sy_status serve(std::uint32_t protocol, sy_connection* connection);
+  sy_status health(sy_error* error);
   sy_status drain(std::uint64_t deadline, sy_drain_done done, void* context);
   sy_status ask(Call call, sy_error* error);
   void end_thread();
@@ -105,7 +106,8 @@ private:
   [[nodiscard]] Answer carry_out(const Call& call, Clock::time_point until);
   [[nodiscard]] Answer begin(Clock::time_point until);
   [[nodiscard]] Answer begin_drain(const Call& call, Clock::time_point until);
-  [[nodiscard]] Answer exchange(const Call& call, Clock::time_point until);
+  [[nodiscard]] Answer
+  exchange(const Call& call, Clock::time_point until, const char* if_late = nullptr);
   void wait(std::optional<Clock::time_point> until);
   void wind_up(Clock::time_point end_at);
   void pass_health_on();
@@ -198,8 +200,7 @@ const sy_plugin& StandIn::api() const noexcept {
                   std::uint32_t protocol,
                   sy_connection* connection) { return of(i).serve(protocol, connection); },
       .serve_descriptor = nullptr,
-      .health = [](sy_instance* i,
-                   sy_error* error) { return of(i).ask({Function::Health}, error); },
+      .health = [](sy_instance* i, sy_error* error) { return of(i).health(error); },
       .drain =
           [](sy_instance* i, std::uint64_t deadline, sy_drain_done done, void* context) {
             return of(i).drain(deadline, done, context);
@@ -258,6 +259,11 @@ sy_status StandIn::serve(std::uint32_t protocol, sy_connection* connection) {
   const auto* loop = Loop::current();
   BOOST_ASSERT(loop != nullptr);
   return lanes_[loop->index()]->take(protocol, *static_cast<Connection*>(connection));
+}
+
+/// A rehearsal may forgive a "no" of health(), and is to find a loop that hangs in its later steps.
+sy_status StandIn::health(sy_error* error) {
+  return ask({plugin_.trial ? Function::Health : Function::HealthAfterTurn}, error);
 }
 
 sy_status StandIn::drain(std::uint64_t deadline, sy_drain_done done, void* context) {
@@ -398,20 +404,24 @@ Answer StandIn::begin(Clock::time_point until) {
 /// Before that it would look idle to the plugin, and be closed with its request unread.
 Answer StandIn::begin_drain(const Call& call, Clock::time_point until) {
   drains_ = true;
-  auto taken = exchange({Function::TakeLast}, until);
+  auto taken =
+      exchange({Function::TakeLast}, until, "it, or a loop of it, stood still before drain()");
   on_each_lane([](Lane& lane) { lane.give_up_untaken(); });
   if (taken.status != SY_OK) return taken;
   wait_for_lanes(Clock::now() + (until - Clock::now()) / 2); // one of them may be stuck
   return exchange(call, until);
 }
 
-/// Has a call made by the process. One that does not answer is ended.
-Answer StandIn::exchange(const Call& call, Clock::time_point until) {
+/// Has a call made by the process. One that does not answer is ended, for the reason `if_late`
+/// where the function is not to blame.
+Answer StandIn::exchange(const Call& call, Clock::time_point until, const char* if_late) {
   auto answer = process_.exchange(call, until);
   if (answer) return *std::move(answer);
   const auto function = std::string{to_string(call.function)};
-  if (Clock::now() >= until && !answer.error().empty())
+  if (Clock::now() >= until && !answer.error().empty()) {
+    if (if_late != nullptr) return {SY_TIMED_OUT, bury(if_late)};
     return {SY_TIMED_OUT, bury(function + " did not return within " + duration_text(limit_))};
+  }
   return {SY_CLOSED, "its process ended in " + function + " by " + bury(answer.error())};
 }
 
@@ -454,9 +464,13 @@ void StandIn::restart() {
   auto answer = begin(until);
   for (const auto function : {Function::Start, Function::Activate}) {
     // Each call has the limit, as at first; but who waits for this thread has only one.
-    if (const std::lock_guard lock{mutex_}; wish_ == nullptr && !leave_)
+    const char* if_late = nullptr;
+    if (const std::lock_guard lock{mutex_}; wish_ == nullptr && !leave_) {
       until = Clock::now() + limit_;
-    if (answer.status == SY_OK) answer = exchange({function}, until);
+    } else {
+      if_late = "its restart was cut short, for a drain or another call waited";
+    }
+    if (answer.status == SY_OK) answer = exchange({function}, until, if_late);
   }
   if (answer.status != SY_OK) {
     if (process_.running()) bury(answer.text);

@@ -559,6 +559,19 @@ class Versions(VersionCase):
         self.assertRegex(last["why"], r"^plugin swapped: the process of generation 2 had ended \d+ ms after the flip: signal 9 \(Killed\)$")
         process.stop()
 
+    def test_a_window_that_ends_is_not_taken_for_passed_while_a_loop_hangs(self):
+        self.write(limits={"control_timeout": "4s" if SANITIZED else "2s"}, swap={"window": "60s", "health_interval": "60s"})
+        process = self.start()
+        self.ask("plugin", "swap", "swapped", self.directory / "swapped_hang_in_serve.so")
+        with wire.dial(self.address) as connection:
+            wire.send(connection, bytes([SWAPPED]))
+            process.wait_for_line("plugin.swapped: hangs")
+            self.ask("plugin", "swap", "swapped", self.directory / "swapped_unwell.so", expected=1)  # which ends the window with a look
+        process.wait_for_line("swap rolled back generation=2 .*a loop has had no turn")
+        self.assertEqual(self.says(), b"good\n")
+        process.wait_for_line("generation 2 lost its process in its drain: .*stood still before drain")
+        process.stop()
+
     def test_no_rollback_goes_to_a_process_that_is_not_there(self):
         self.write(swap={"window": "60s", "health_interval": "60s"})
         process = self.start()
@@ -660,6 +673,15 @@ class Versions(VersionCase):
         self.kill_and_see_it_back()
         self.assertEqual(self.says(), b"slow_to_begin\n")
         process.stop()
+
+    def test_a_restart_that_the_end_of_the_server_cuts_short_blames_no_function(self):
+        self.write(library=self.directory / "swapped_slow_to_begin.so", limits={"control_timeout": "3s"})
+        process = self.start()
+        os.kill(self.plugin()["process"]["pid"], signal.SIGKILL)
+        process.wait_for_line("process ended")
+        process.child.terminate()
+        process.wait()
+        self.assertNotIn("did not return", process.log)
 
     def test_a_process_that_ends_in_its_drain_is_told_of(self):
         self.write(library=self.directory / "swapped_block_in_drain.so", limits={"control_timeout": "4s" if SANITIZED else "2s"})

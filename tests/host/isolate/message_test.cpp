@@ -66,7 +66,7 @@ TEST(Message, RefusesWhatIsNone) {
       {"the highest kind", "\xff"},
       {"a byte more", "\x04\0"s},
       {"a byte less", "\x01\0\0\0\0\0\0\0\0"s},
-      {"a function that there is not", "\x01\x08\0\0\0\0\0\0\0\0"s},
+      {"a function that there is not", "\x01\x09\0\0\0\0\0\0\0\0"s},
       {"a level that there is not", "\x03\x05\0\0\0\x01\0x\0"s},
       {"an author that there is not", "\x03\x04\0\0\0\x01\0x\x02"s},
       {"a text that is cut off", "\x02\x05\0\0\0\x03\0no"s},

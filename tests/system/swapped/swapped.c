@@ -316,6 +316,7 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #elif defined(SLOW_IN_SERVE)
   (void)poll(NULL, 0, 300);
 #elif defined(HANG_IN_SERVE)
+  fputs("hangs\n", stderr);
   for (;;)
     pause();
 #elif defined(HANG_IN_DESTRUCTOR)
