@@ -298,6 +298,7 @@ constexpr std::array kSentences{
     Sentence{SwapStuckLoop, "is not swapped, for {}; unless that goes on, restart the server"},
     Sentence{NotWell, "generation {} was not well {} after {}: {}"},
     Sentence{ProcessEnded, "the process of generation {} had ended {} after {}: {}"},
+    Sentence{EndedBeforeFlip, "the process of generation {} had ended before the flip: {}"},
     Sentence{
         TooManyErrors,
         "generation {} failed {} of its {} within {} of {}, and swap.errors is {} in a hundred"},

@@ -119,6 +119,7 @@ enum class RefusalCode : std::uint8_t {
   SwapStuckLoop,
   NotWell,
   ProcessEnded,
+  EndedBeforeFlip,
   TooManyErrors,
   NotRestarted,
   NotRestartable,

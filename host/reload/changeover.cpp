@@ -172,6 +172,12 @@ ReloadFault bring_up(ReloadDraft& draft, FreshPlugin& fresh) {
 }
 
 ReloadFault flip_reload(ReloadDraft& draft, const SeeOut& see_out) {
+  for (const auto& fresh : draft.fresh) { // others were brought up since, and no window follows
+    if (auto fault = draft.at(*fresh.wanted, still_runs(*fresh.generation))) {
+      draft.refused = &fresh;
+      return fault;
+    }
+  }
   auto follow = draft.around.prepare(draft.next, draft.routes);
   if (!follow) return boost::join(follow.error(), "\n");
   if (auto fault = change_all_hands(draft)) return fault;

@@ -4,6 +4,7 @@
 #include <host/swap/candidate.hpp>
 #include <host/swap/flip.hpp>
 #include <host/swap/hand_over.hpp>
+#include <host/swap/probation.hpp>
 #include <host/swap/swap_records.hpp>
 #include <host/swap/trial.hpp>
 
@@ -69,6 +70,12 @@ OrRefusal<void> prove_well(Instance& fresh) {
     return well;
   }
   return {};
+}
+
+OrRefusal<void> still_runs(const Instance& fresh) {
+  const auto end = last_end(fresh);
+  if (end.empty()) return {};
+  return refuse(EndedBeforeFlip, fresh.name(), {std::to_string(fresh.generation()), end});
 }
 
 Refusal withdraw(

@@ -38,6 +38,9 @@ inline constexpr std::string_view kNextStartTakesIt =
 /// `fresh` says three times in a row that it is well. After a call that hangs it is given up.
 [[nodiscard]] OrRefusal<void> prove_well(Instance& fresh);
 
+/// Refuses an isolated `fresh` of which a process has ended, also if another has been started.
+[[nodiscard]] OrRefusal<void> still_runs(const Instance& fresh);
+
 /// Ends the candidate because of `why`, and the generation that serves goes on. What is said of it:
 /// `why`, or more when that has let go and cannot go on, which leaves nobody to serve.
 [[nodiscard]] Refusal withdraw(

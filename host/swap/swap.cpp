@@ -102,6 +102,7 @@ OrRefusal<void> Swap::perform() {
 
 OrRefusal<void> Swap::flip() {
   if (auto late = hand_over_.in_time(around_.config.swap.pause); !late) return late;
+  if (auto runs = still_runs(*plugin_.candidate()); !runs) return runs;
   // Other plugins may have been swapped since the plan, and have taken a tag or lost an interface.
   if (auto fits = around_.plugins.fits(plugin_); !fits) return fits;
   if (auto noted = around_.records.before_flip(plugin_); !noted) return noted;

@@ -572,6 +572,22 @@ class Versions(VersionCase):
         process.wait_for_line("generation 2 lost its process in its drain: .*stood still before drain")
         process.stop()
 
+    def test_a_reload_does_not_flip_to_one_whose_process_has_ended(self):
+        self.write(isolation="none")
+        process = self.start()
+        slow = {"library": self.directory / "swapped_slow_to_begin.so"}
+        echo = {"library": self.install(PLUGINS / "echo.so", "echo.so"), "isolation": "process"}
+        self.file.write_text(configuration(self.directory, plugins={"echo": echo, "swapped": slow}))
+        reload = Process([BINARY, "reload", "--json", "--socket", self.socket])
+        self.addCleanup(reload.kill)
+        reload.wait_for_line('"healthy".*"echo"')
+        (pid,) = children(process.child.pid)
+        os.kill(int(pid), signal.SIGKILL)
+        self.assertEqual(reload.wait(), 1)
+        self.assertIn("plugin echo: the process of generation 1 had ended before the flip: signal 9", reload.log)
+        self.assertEqual(self.says(), b"good\n")
+        process.stop()
+
     def test_no_rollback_goes_to_a_process_that_is_not_there(self):
         self.write(swap={"window": "60s", "health_interval": "60s"})
         process = self.start()
