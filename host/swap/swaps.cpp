@@ -98,7 +98,10 @@ ControlReply Swaps::take_back(const std::string& name) {
 ControlReply Swaps::go_back(const Generations& plugin) {
   const auto& name = plugin.name();
   const auto before = around_.records.before(name);
-  if (!before) return failure(before.error().text);
+  if (!before) { // the command may have waited behind the look that has taken the first swap back
+    const auto undone = last(name)["result"] == json::string{passed(SwapPhase::RolledBack)};
+    return failure(before.error().text + (undone ? "; its last swap is rolled back already" : ""));
+  }
   // Who has seen that one go wrong may not have seen it leave.
   const auto undone = around_.records.exchange_undone(name, "");
   if (const auto& serving = plugin.serving();

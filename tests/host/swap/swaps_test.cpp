@@ -167,7 +167,9 @@ TEST_F(Swapping, LeadsConsumersToTheNewProvider) {
   run_until(*context, [&] { return plugin("clock").leaving().empty(); });
   EXPECT_THAT(yard.services.metrics.text(), HasSubstr("\nswitchyard_clock_bindings 1"));
   EXPECT_THAT(outcome("clock"), HasSubstr("generation 2 was taken back"));
-  EXPECT_THAT(answer(swaps->take_back("clock")), HasSubstr("has no version to go back to"));
+  const auto once_more = answer(swaps->take_back("clock"));
+  EXPECT_THAT(once_more, HasSubstr("has no version to go back to"));
+  EXPECT_THAT(once_more, HasSubstr("its last swap is rolled back already"));
 }
 
 TEST_F(Swapping, TellsWhoWantsToRollBackBeforeTheFlipToWait) {
