@@ -185,7 +185,7 @@ private:
       case Function::Start: return make("start()", [&] { return api_->start(instance_, &error); });
       case Function::Activate: return activate(error);
       case Function::Health: return health(error);
-      case Function::HealthAfterTurn: return health_after_turn(error);
+      case Function::Turn: return turn(error);
       case Function::TakeLast: return take_last();
       case Function::Drain: return drain(call.deadline);
       case Function::AbortAll: return abort_all();
@@ -272,9 +272,9 @@ private:
   }
 
   /// For a swap, whose window may be over before health() would find a loop stuck.
-  sy_status health_after_turn(sy_error& error) {
-    const auto share = config_->limits.control_timeout * 3 / 4; // the rest is the plugin's
-    if (instance_services_.loops_left(Clock::now() + share)) return health(error);
+  sy_status turn(sy_error& error) {
+    const auto share = config_->limits.control_timeout * 3 / 4; // the rest is for health()
+    if (instance_services_.loops_left(Clock::now() + share)) return SY_OK;
     return fail(
         &error,
         SY_TIMED_OUT,

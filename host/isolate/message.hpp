@@ -30,8 +30,8 @@ enum class Function : std::uint8_t {
   Drain,
   AbortAll,
   Stop,
-  TakeLast,        ///< comes before Drain
-  HealthAfterTurn, ///< Health, once every loop has had a turn
+  TakeLast, ///< comes before Drain
+  Turn,     ///< of every loop; comes before the Health of a swap
   Count
 };
 

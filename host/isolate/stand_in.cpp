@@ -89,7 +89,6 @@ private:
   // The functions of sy_plugin; the control thread's but for serve.
   sy_status init(const sy_host* host, sy_string settings, sy_error* error);
   sy_status serve(std::uint32_t protocol, sy_connection* connection);
-  sy_status health(sy_error* error);
   sy_status drain(std::uint64_t deadline, sy_drain_done done, void* context);
   sy_status ask(Call call, sy_error* error);
   void end_thread();
@@ -172,8 +171,9 @@ private:
   ShownMetrics shown_;
   Backoff backoff_;
   std::optional<Clock::time_point> restart_at_;
-  bool active_ = false; ///< a process that ends is started again
-  bool drains_ = false; ///< it was asked to, and has not said that it is done
+  bool active_ = false;     ///< a process that ends is started again
+  bool drains_ = false;     ///< it was asked to, and has not said that it is done
+  bool loop_stuck_ = false; ///< a swap has found one so, and it has not been well since
   bool over_ = false;
   FileDescriptor wake_; ///< from init on; readable when there is a wish
 };
@@ -200,7 +200,8 @@ const sy_plugin& StandIn::api() const noexcept {
                   std::uint32_t protocol,
                   sy_connection* connection) { return of(i).serve(protocol, connection); },
       .serve_descriptor = nullptr,
-      .health = [](sy_instance* i, sy_error* error) { return of(i).health(error); },
+      .health = [](sy_instance* i,
+                   sy_error* error) { return of(i).ask({Function::Health}, error); },
       .drain =
           [](sy_instance* i, std::uint64_t deadline, sy_drain_done done, void* context) {
             return of(i).drain(deadline, done, context);
@@ -259,11 +260,6 @@ sy_status StandIn::serve(std::uint32_t protocol, sy_connection* connection) {
   const auto* loop = Loop::current();
   BOOST_ASSERT(loop != nullptr);
   return lanes_[loop->index()]->take(protocol, *static_cast<Connection*>(connection));
-}
-
-/// A rehearsal may forgive a "no" of health(), and is to find a loop that hangs in its later steps.
-sy_status StandIn::health(sy_error* error) {
-  return ask({plugin_.trial ? Function::Health : Function::HealthAfterTurn}, error);
 }
 
 sy_status StandIn::drain(std::uint64_t deadline, sy_drain_done done, void* context) {
@@ -380,6 +376,12 @@ Answer StandIn::carry_out(const Call& call, Clock::time_point until) {
     const std::lock_guard lock{mutex_};
     return {SY_CLOSED, no_process()};
   }
+  // A rehearsal may forgive a "no" of health(): its later steps find a loop that hangs.
+  if (call.function == Function::Health && !plugin_.trial) {
+    auto turned = exchange({Function::Turn}, until);
+    loop_stuck_ = turned.status != SY_OK && process_.running();
+    if (turned.status != SY_OK) return turned;
+  }
   auto answer = exchange(call, until);
   if (call.function == Function::Activate && answer.status == SY_OK) serve_now();
   if (call.function == Function::AbortAll) on_each_lane([](Lane& lane) { lane.cut_carried(); });
@@ -404,8 +406,10 @@ Answer StandIn::begin(Clock::time_point until) {
 /// Before that it would look idle to the plugin, and be closed with its request unread.
 Answer StandIn::begin_drain(const Call& call, Clock::time_point until) {
   drains_ = true;
+  // Clients that it has not taken wait for this, and for a stuck loop they have waited already.
+  const auto taken_by = loop_stuck_ ? std::min(until, Clock::now() + limit_ / 10) : until;
   auto taken =
-      exchange({Function::TakeLast}, until, "it, or a loop of it, stood still before drain()");
+      exchange({Function::TakeLast}, taken_by, "it, or a loop of it, stood still before drain()");
   on_each_lane([](Lane& lane) { lane.give_up_untaken(); });
   if (taken.status != SY_OK) return taken;
   wait_for_lanes(Clock::now() + (until - Clock::now()) / 2); // one of them may be stuck
@@ -453,6 +457,7 @@ void StandIn::pass_health_on() {
 }
 
 void StandIn::note_health(const Answer& answer) {
+  if (answer.status == SY_OK) loop_stuck_ = false;
   const std::lock_guard lock{mutex_};
   health_ = answer;
   health_due_.reset();
