@@ -216,13 +216,16 @@ Connection::try_write(const sy_bytes* slices, std::size_t count, std::size_t& tr
 sy_status
 Connection::write_clear(const sy_bytes* slices, std::size_t count, std::size_t& transferred) {
   std::array<iovec, SY_SLICES_MAX> parts; // NOLINT: filled below as far as it is used
+  std::size_t offered = 0;
   for (std::size_t i = 0; i < count; ++i) {
     parts[i] = {const_cast<void*>(slices[i].data), slices[i].size};
+    offered += slices[i].size;
   }
   msghdr message{};
   message.msg_iov = parts.data();
   message.msg_iovlen = count;
   const auto sent = ::sendmsg(descriptor_.native_handle(), &message, MSG_DONTWAIT | MSG_NOSIGNAL);
+  if (!write_shut_ || write_ != nullptr) wrote_short_ = std::cmp_less(sent, offered);
   if (sent < 0) return from_errno();
   transferred = static_cast<std::size_t>(sent);
   return SY_OK;
@@ -410,7 +413,7 @@ void Connection::end(CloseReason reason) {
   const auto of_a_client = place_ && !protocol_.empty();
   if (reason == CloseReason::Internal && of_a_client) count_error(*place_, id_);
   place_.reset();
-  owner_.ended(id_, reason);
+  owner_.ended(id_, reason, wrote_short_ || (write_ != nullptr && write_->first < write_->count));
 }
 
 Connection::Holdings Connection::go_elsewhere() {

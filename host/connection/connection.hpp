@@ -228,6 +228,7 @@ private:
   bool within_process_ = false;
   bool dialled_ = false;
   bool write_shut_ = false;
+  bool wrote_short_ = false; // the last clear write before the half-close was not taken whole
   Input input_ = Input::Open;
   std::uint8_t emptied_ = 0; // reads that took all there was, since the last wait
   std::int16_t tag_ = -1;

@@ -31,8 +31,9 @@ public:
 
   [[nodiscard]] HangupWatch& hangups() noexcept { return hangups_; }
 
-  /// Is told of the end of each connection, whoever ends it. Before the first one.
-  using Heard = std::function<void(std::uint64_t id, CloseReason reason)>;
+  /// Is told of the end of each connection, whoever ends it. Before the first one. `cut`: a
+  /// write was left unfinished; told of a clear socket only.
+  using Heard = std::function<void(std::uint64_t id, CloseReason reason, bool cut)>;
 
   void on_end(Heard heard) { heard_ = std::move(heard); }
 
@@ -58,10 +59,10 @@ public:
     memory_.opened();
   }
 
-  void ended(std::uint64_t id, CloseReason reason) {
+  void ended(std::uint64_t id, CloseReason reason, bool cut = false) {
     if (!is_trial(id)) counters_.count_closed(reason);
     memory_.ended();
-    if (heard_) heard_(id, reason);
+    if (heard_) heard_(id, reason, cut);
   }
 
   /// One is open in another process; ended_elsewhere() follows.

@@ -27,8 +27,8 @@ ChildLane::ChildLane(LoopStages& loop, FileDescriptor channel)
       readable_{loop.loop.executor(), ::fcntl(channel_.descriptor(), F_DUPFD_CLOEXEC, 0)},
       pause_{loop.loop.executor()} {
   loop_.connections.number_behind(kNumbersHere);
-  loop_.connections.on_end([this](std::uint64_t id, CloseReason reason) {
-    if (is_passed(id)) tell(PassedEnded{id, reason});
+  loop_.connections.on_end([this](std::uint64_t id, CloseReason reason, bool cut) {
+    if (is_passed(id)) tell(PassedEnded{id, reason, cut});
   });
 }
 

@@ -270,7 +270,7 @@ void Lane::ended(const PassedEnded& ended) {
     const auto carried = carried_.find(ended.id);
     if (carried == carried_.end()) return;
     carried->second->theirs = {};
-    if (failed) forgo_goodbye(*carried->second->pump);
+    if (failed || ended.cut) forgo_goodbye(*carried->second->pump);
     // What the plugin has written before still goes to the wire, as long as the client takes it.
     // The end of that counts an error.
     const auto reason = failed                                 ? CloseReason::Internal

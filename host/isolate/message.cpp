@@ -143,7 +143,7 @@ auto fields(Of<Counted> auto& counted) {
 }
 
 auto fields(Of<PassedEnded> auto& ended) {
-  return std::tie(ended.id, ended.reason);
+  return std::tie(ended.id, ended.reason, ended.cut);
 }
 
 template <class Io>

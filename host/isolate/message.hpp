@@ -112,6 +112,7 @@ struct Taken {
 struct PassedEnded {
   std::uint64_t id = 0;
   CloseReason reason{};
+  bool cut = false; ///< in the middle of a write
 
   friend bool operator==(const PassedEnded&, const PassedEnded&) = default;
 };

@@ -383,6 +383,22 @@ class Ends(unittest.TestCase):
                     wire.send(connection, bytes([SWAPPED]))
                     self.assertTrue(settles(lambda: server.status()["connections"]["closed"]["timed_out"] == 1, limit=45))  # a minute otherwise
 
+    def test_what_the_plugin_has_given_up_on_is_not_ended_as_complete(self):
+        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
+            authority = Authority(pathlib.Path(scratch) / "ca")
+            certificate, key = authority.issue("server")
+            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
+            strict = client_context(authority)
+            strict.options &= ~ssl.OP_IGNORE_UNEXPECTED_EOF
+            with Server(tls=tls, plugins={"swapped": {"library": VERSIONS / "swapped_gives_up.so", "isolation": "process"}}) as server:
+                with wire.handshake(wire.dial(server.address), strict) as connection:
+                    connection.suppress_ragged_eofs = False
+                    wire.send(connection, bytes([SWAPPED]))
+                    server.wait_for_line("plugin.swapped: has given up")
+                    with self.assertRaisesRegex(ssl.SSLError, "EOF", msg="close_notify would say that nothing is missing"):
+                        while connection.recv(PIECE):
+                            pass
+
     def test_one_that_a_debugger_holds_is_not_waited_for(self):
         with Server(plugins=ECHO, limits=PATIENT) as server:
             pid = process_of(server)

@@ -192,7 +192,7 @@ TEST_F(ConnectionTest, TellsItsOwnerOfEachEndByNumber) {
   SocketPair other;
   run([&] {
     fixture.owner().on_end(
-        [&](std::uint64_t id, CloseReason reason) { ends.emplace_back(id, reason); });
+        [&](std::uint64_t id, CloseReason reason, bool) { ends.emplace_back(id, reason); });
     auto* passed = *Connection::open(fixture.owner(), other.take(0), {}, 77);
     passed->close(CloseReason::Limit);
     fixture.owner().on_end({});

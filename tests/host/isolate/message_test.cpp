@@ -46,7 +46,8 @@ TEST(Message, HasTheseBytes) {
       {kPassed, kPassedBytes},
       {Taken{}, "\x07"s},
       {Counted{true, 1.5, "n", "h"}, "\x08\x01\0\0\0\0\0\0\xf8\x3f\x01\0n\x01\0h"s},
-      {PassedEnded{7, CloseReason::HungUp}, "\x06\x07\0\0\0\0\0\0\0\x10"s},
+      {PassedEnded{7, CloseReason::HungUp}, "\x06\x07\0\0\0\0\0\0\0\x10\0"s},
+      {PassedEnded{7, CloseReason::HungUp, true}, "\x06\x07\0\0\0\0\0\0\0\x10\x01"s},
   };
 
   for (const auto& c : cases) {
@@ -77,7 +78,7 @@ TEST(Message, RefusesWhatIsNone) {
       {"TLS that is neither yes nor no",
        kPassedBytes.substr(0, 17) + "\x02" + kPassedBytes.substr(18)},
       {"a connection that is cut off", kPassedBytes.substr(0, kPassedBytes.size() - 1)},
-      {"a reason that there is not", "\x06\x07\0\0\0\0\0\0\0\x11"s},
+      {"a reason that there is not", "\x06\x07\0\0\0\0\0\0\0\x11\0"s},
       {"more than a message can have", std::string(kMessageMax + 1, '\x04')},
   };
 

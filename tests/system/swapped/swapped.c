@@ -129,6 +129,7 @@ static sy_status give_up_on(sy_connection* connection) {
     refusals =
         connection->api->try_write(connection, &bytes, 1, &written) == SY_OK ? 0 : refusals + 1;
   connection->api->close(connection, SY_CLOSE_TIMED_OUT);
+  fputs("has given up\n", stderr);
   return SY_OK;
 }
 #endif
