@@ -1,7 +1,9 @@
 """Certificates made at test time, with openssl: authorities, servers, clients, and the odd ones."""
 
+import pathlib
 import ssl
 import subprocess
+import tempfile
 
 SERVER_NAMES = "DNS:server.dc1.consul,DNS:localhost,IP:127.0.0.1"
 LONG_AGO = ("20010101000000Z", "20020101000000Z")
@@ -67,6 +69,13 @@ class Authority:
             *(("-startdate", valid[0], "-enddate", valid[1]) if valid else ()),
         )  # fmt: skip
         return certificate, key
+
+
+def server_tls(test):
+    """A new authority, and [tls] of a server with a certificate of it. The files go with `test`."""
+    authority = Authority(pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(prefix="sy-tls-"))) / "ca")
+    certificate, key = authority.issue("server")
+    return authority, {"ca": authority.certificate, "certificate": certificate, "key": key}
 
 
 def client_context(authority, identity=None, alpn=(), version=None):

@@ -3,16 +3,14 @@
 
 import contextlib
 import os
-import pathlib
 import resource
 import signal
 import ssl
-import tempfile
 import unittest
 
 import http2
 import wire
-from certificates import Authority, client_context
+from certificates import client_context, server_tls
 from isolation import DESCRIPTOR, ECHO, STREAM, plugin, process_of
 from process import freeze, settles
 from server import Server
@@ -46,12 +44,9 @@ class Crowds(unittest.TestCase):
         self.fills_up_and_then_speaks({"grpc": grpc}, bytes([GRPC]) + http2.PREFACE + http2.frame(4))
 
     def test_of_an_isolated_plugin_under_tls(self):
-        with tempfile.TemporaryDirectory(prefix="sy-crowds-") as scratch:
-            authority = Authority(pathlib.Path(scratch) / "ca")
-            certificate, key = authority.issue("server")
-            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-            context = client_context(authority)
-            self.fills_up_and_then_speaks(ECHO, bytes([STREAM]) + b"hello", lambda each: wire.handshake(each, context), tls=tls)
+        authority, tls = server_tls(self)
+        context = client_context(authority)
+        self.fills_up_and_then_speaks(ECHO, bytes([STREAM]) + b"hello", lambda each: wire.handshake(each, context), tls=tls)
 
     def test_wait_for_a_process_that_is_only_behind(self):
         count = 2000  # more than its channel holds, and than wait while there is no process

@@ -15,7 +15,7 @@ import unittest
 
 import wire
 from callers import Callers, pings
-from certificates import SERVER_NAMES, Authority, client_context
+from certificates import SERVER_NAMES, Authority, client_context, server_tls
 from process import Process, freeze, settles, trace
 from server import BINARY, PLUGINS, SANITIZED, SOAK, Server, command, configuration
 from swap import VERSIONS
@@ -94,40 +94,34 @@ class Serving(unittest.TestCase):
             self.assertEqual(process_of(server), process)
 
     def test_both_modes_under_tls(self):
-        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
-            authority = Authority(pathlib.Path(scratch) / "ca")
-            certificate, key = authority.issue("server")
-            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-            client = authority.issue("client")
-            with Server(tls=tls, plugins=ECHO) as server:
-                for alpn in ("switchyard/echo", "switchyard/echo-descriptor"):
-                    for data in (b"hello", LARGE):
-                        context = client_context(authority, client, (alpn,))
-                        with wire.handshake(wire.dial(server.address), context, tag=None) as connection:
-                            exchange(connection, data)
-                for tag in (STREAM, DESCRIPTOR):
-                    with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
-                        exchange(connection, LARGE, bytes([tag]))
-                self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
-                self.assertEqual((server.status()["connections"]["accepted"], plugin(server)["errors"]), (6, 0))
+        authority, tls = server_tls(self)
+        client = authority.issue("client")
+        with Server(tls=tls, plugins=ECHO) as server:
+            for alpn in ("switchyard/echo", "switchyard/echo-descriptor"):
+                for data in (b"hello", LARGE):
+                    context = client_context(authority, client, (alpn,))
+                    with wire.handshake(wire.dial(server.address), context, tag=None) as connection:
+                        exchange(connection, data)
+            for tag in (STREAM, DESCRIPTOR):
+                with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
+                    exchange(connection, LARGE, bytes([tag]))
+            self.assertTrue(settles(lambda: server.status()["connections"]["open"] == 0))
+            self.assertEqual((server.status()["connections"]["accepted"], plugin(server)["errors"]), (6, 0))
 
     def test_what_has_come_under_tls_is_there_when_it_drains(self):
-        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
-            authority = Authority(pathlib.Path(scratch) / "ca")
-            certificate, key = authority.issue("server")
-            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-            limits = PATIENT | {"control_timeout": "60s"}
-            with Server(tls=tls, plugins=ECHO, limits=limits, swap={"window": "0s"}) as server:
-                slow = process_of(server)
-                freeze(slow)
-                clients = [self.enterContext(wire.handshake(wire.dial(server.address), client_context(authority))) for _ in range(20)]
-                for client in clients:
-                    wire.send(client, bytes([STREAM]) + b"hello")
-                self.assertTrue(settles(lambda: plugin(server)["connections"] == len(clients)))
-                self.addCleanup(Process([BINARY, "plugin", "swap", "echo", "--socket", server.socket]).kill)
-                server.wait_for_line("serving .*generation=2")
-                os.kill(slow, signal.SIGCONT)
-                self.assertEqual([wire.read_to_end(client) for client in clients], [b"hello"] * len(clients))
+        authority, tls = server_tls(self)
+        limits = PATIENT | {"control_timeout": "60s"}
+        with Server(tls=tls, plugins=ECHO, limits=limits, swap={"window": "0s"}) as server:
+            slow = process_of(server)
+            freeze(slow)
+            clients = [self.enterContext(wire.handshake(wire.dial(server.address), client_context(authority))) for _ in range(20)]
+            for client in clients:
+                wire.send(client, bytes([STREAM]) + b"hello")
+            self.assertTrue(settles(lambda: plugin(server)["connections"] == len(clients)))
+            self.addCleanup(Process([BINARY, "plugin", "swap", "echo", "--socket", server.socket]).kill)
+            server.wait_for_line("serving .*generation=2")
+            os.kill(slow, signal.SIGCONT)
+            self.assertEqual([wire.read_to_end(client) for client in clients], [b"hello"] * len(clients))
 
     def test_a_certificate_with_too_many_names_is_not_held_against_the_plugin(self):
         with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
@@ -153,9 +147,7 @@ class Serving(unittest.TestCase):
             self.assertEqual(echo(server.address, STREAM), b"")
 
     def test_and_under_tls_for_what_the_plugin_keeps_of_a_client_that_has_gone(self):
-        authority = Authority(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-isolation-"))) / "ca")
-        certificate, key = authority.issue("server")
-        tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
+        authority, tls = server_tls(self)
         plugins = ECHO | {"swapped": {"library": VERSIONS / "swapped_leak_connections.so", "isolation": "process"}}
         with Server(tls=tls, plugins=plugins, limits={"connections_per_client": 1, "drain_timeout": "1s"}) as server:
 
@@ -264,47 +256,42 @@ class Ends(unittest.TestCase):
             self.assertEqual(plugin(server)["errors"], 4 * KILLS)
 
     def test_under_tls_the_wire_ends_with_it(self):
-        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
-            authority = Authority(pathlib.Path(scratch) / "ca")
-            certificate, key = authority.issue("server")
-            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-            with Server(tls=tls, plugins=ECHO, limits=PATIENT) as server:
-                strict = client_context(authority)
-                strict.options &= ~ssl.OP_IGNORE_UNEXPECTED_EOF
-                with wire.handshake(wire.dial(server.address), strict) as connection:
-                    connection.suppress_ragged_eofs = False
-                    exchange(connection, b"hello", bytes([STREAM]))
-                    pid = process_of(server)
-                    os.kill(pid, signal.SIGKILL)
-                    with self.assertRaisesRegex(ssl.SSLError, "EOF", msg="close_notify would say that nothing is missing"):
-                        connection.recv(1)
-                self.assertTrue(settles(lambda: plugin(server)["errors"] == 1))
-                with wire.handshake(wire.dial(server.address), strict) as connection:
-                    exchange(connection, b"hello", bytes([STREAM]))
-                    connection.unwrap()
-                resource.prlimit(process_of(server), resource.RLIMIT_NOFILE, (4, 4))
-                with wire.handshake(wire.dial(server.address), strict) as connection:
-                    connection.suppress_ragged_eofs = False
-                    wire.send(connection, bytes([STREAM]))
-                    with self.assertRaisesRegex(ssl.SSLError, "EOF", msg="nor of one that has failed over there"):
-                        connection.recv(1)
-                os.kill(process_of(server), signal.SIGKILL)  # a sanitizer could not look for leaks
-
-    def test_it_comes_back_when_certificates_have_moved(self):
-        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
-            authority = Authority(pathlib.Path(scratch) / "ca")
-            certificate, key = authority.issue("server")
-            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-            plugins = {**ECHO, "netrpc": {"library": "netrpc.so", "config": {"request_timeout": "10s"}}}
-            with Server(tls=tls, plugins=plugins, limits=PATIENT) as server:
-                moved = certificate.rename(certificate.with_name("renewed.pem"))
-                text = server.file.read_text().replace(str(certificate), str(moved))
-                server.file.write_text(text.replace('"10s"', '"11s"'))  # a plugin that is tried before it is taken, too
-                command("reload", "--socket", server.socket)
+        authority, tls = server_tls(self)
+        with Server(tls=tls, plugins=ECHO, limits=PATIENT) as server:
+            strict = client_context(authority)
+            strict.options &= ~ssl.OP_IGNORE_UNEXPECTED_EOF
+            with wire.handshake(wire.dial(server.address), strict) as connection:
+                connection.suppress_ragged_eofs = False
+                exchange(connection, b"hello", bytes([STREAM]))
                 pid = process_of(server)
                 os.kill(pid, signal.SIGKILL)
-                self.assertTrue(settles(lambda: process_of(server) != pid))
-                self.assertEqual(echo(server.address, STREAM), b"")
+                with self.assertRaisesRegex(ssl.SSLError, "EOF", msg="close_notify would say that nothing is missing"):
+                    connection.recv(1)
+            self.assertTrue(settles(lambda: plugin(server)["errors"] == 1))
+            with wire.handshake(wire.dial(server.address), strict) as connection:
+                exchange(connection, b"hello", bytes([STREAM]))
+                connection.unwrap()
+            resource.prlimit(process_of(server), resource.RLIMIT_NOFILE, (4, 4))
+            with wire.handshake(wire.dial(server.address), strict) as connection:
+                connection.suppress_ragged_eofs = False
+                wire.send(connection, bytes([STREAM]))
+                with self.assertRaisesRegex(ssl.SSLError, "EOF", msg="nor of one that has failed over there"):
+                    connection.recv(1)
+            os.kill(process_of(server), signal.SIGKILL)  # a sanitizer could not look for leaks
+
+    def test_it_comes_back_when_certificates_have_moved(self):
+        authority, tls = server_tls(self)
+        plugins = {**ECHO, "netrpc": {"library": "netrpc.so", "config": {"request_timeout": "10s"}}}
+        with Server(tls=tls, plugins=plugins, limits=PATIENT) as server:
+            certificate = tls["certificate"]
+            moved = certificate.rename(certificate.with_name("renewed.pem"))
+            text = server.file.read_text().replace(str(certificate), str(moved))
+            server.file.write_text(text.replace('"10s"', '"11s"'))  # a plugin that is tried before it is taken, too
+            command("reload", "--socket", server.socket)
+            pid = process_of(server)
+            os.kill(pid, signal.SIGKILL)
+            self.assertTrue(settles(lambda: process_of(server) != pid))
+            self.assertEqual(echo(server.address, STREAM), b"")
 
     def test_one_that_a_reload_brings_dials_as_the_new_file_says(self):
         with Server() as server:
@@ -358,46 +345,37 @@ class Ends(unittest.TestCase):
             self.assertEqual((echo(server.address, STREAM), process_of(server)), (b"", pid))
 
     def test_a_drain_cuts_a_client_under_tls_that_does_not_read(self):
-        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
-            authority = Authority(pathlib.Path(scratch) / "ca")
-            certificate, key = authority.issue("server")
-            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-            limits = {"drain_timeout": "1s", "control_timeout": "5m"}  # the second is not waited for
-            with Server(tls=tls, plugins=ECHO, limits=limits, swap={"window": "0s"}) as server:
-                with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
-                    exchange(connection, b"hello", bytes([STREAM]))
-                    connection.settimeout(0.5)
-                    with self.assertRaises(TimeoutError):  # all buffers are full
-                        while True:
-                            connection.sendall(LARGE)
-                    command("plugin", "swap", "echo", "--socket", server.socket)
-                    self.assertTrue(settles(lambda: len(plugin(server)["generations"]) == 1))
+        authority, tls = server_tls(self)
+        limits = {"drain_timeout": "1s", "control_timeout": "5m"}  # the second is not waited for
+        with Server(tls=tls, plugins=ECHO, limits=limits, swap={"window": "0s"}) as server:
+            with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
+                exchange(connection, b"hello", bytes([STREAM]))
+                connection.settimeout(0.5)
+                with self.assertRaises(TimeoutError):  # all buffers are full
+                    while True:
+                        connection.sendall(LARGE)
+                command("plugin", "swap", "echo", "--socket", server.socket)
+                self.assertTrue(settles(lambda: len(plugin(server)["generations"]) == 1))
 
     def test_a_client_under_tls_that_the_plugin_has_given_up_on_does_not_stay(self):
-        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
-            authority = Authority(pathlib.Path(scratch) / "ca")
-            certificate, key = authority.issue("server")
-            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-            with Server(tls=tls, plugins={"swapped": {"library": VERSIONS / "swapped_gives_up.so", "isolation": "process"}}) as server:
-                with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
-                    wire.send(connection, bytes([SWAPPED]))
-                    self.assertTrue(settles(lambda: server.status()["connections"]["closed"]["timed_out"] == 1, limit=45))  # a minute otherwise
+        authority, tls = server_tls(self)
+        with Server(tls=tls, plugins={"swapped": {"library": VERSIONS / "swapped_gives_up.so", "isolation": "process"}}) as server:
+            with wire.handshake(wire.dial(server.address), client_context(authority)) as connection:
+                wire.send(connection, bytes([SWAPPED]))
+                self.assertTrue(settles(lambda: server.status()["connections"]["closed"]["timed_out"] == 1, limit=45))  # a minute otherwise
 
     def test_what_the_plugin_has_given_up_on_is_not_ended_as_complete(self):
-        with tempfile.TemporaryDirectory(prefix="sy-isolation-") as scratch:
-            authority = Authority(pathlib.Path(scratch) / "ca")
-            certificate, key = authority.issue("server")
-            tls = {"ca": authority.certificate, "certificate": certificate, "key": key}
-            strict = client_context(authority)
-            strict.options &= ~ssl.OP_IGNORE_UNEXPECTED_EOF
-            with Server(tls=tls, plugins={"swapped": {"library": VERSIONS / "swapped_gives_up.so", "isolation": "process"}}) as server:
-                with wire.handshake(wire.dial(server.address), strict) as connection:
-                    connection.suppress_ragged_eofs = False
-                    wire.send(connection, bytes([SWAPPED]))
-                    server.wait_for_line("plugin.swapped: has given up")
-                    with self.assertRaisesRegex(ssl.SSLError, "EOF", msg="close_notify would say that nothing is missing"):
-                        while connection.recv(PIECE):
-                            pass
+        authority, tls = server_tls(self)
+        strict = client_context(authority)
+        strict.options &= ~ssl.OP_IGNORE_UNEXPECTED_EOF
+        with Server(tls=tls, plugins={"swapped": {"library": VERSIONS / "swapped_gives_up.so", "isolation": "process"}}) as server:
+            with wire.handshake(wire.dial(server.address), strict) as connection:
+                connection.suppress_ragged_eofs = False
+                wire.send(connection, bytes([SWAPPED]))
+                server.wait_for_line("plugin.swapped: has given up")
+                with self.assertRaisesRegex(ssl.SSLError, "EOF", msg="close_notify would say that nothing is missing"):
+                    while connection.recv(PIECE):
+                        pass
 
     def test_one_that_a_debugger_holds_is_not_waited_for(self):
         with Server(plugins=ECHO, limits=PATIENT) as server:
