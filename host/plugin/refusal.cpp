@@ -323,8 +323,8 @@ constexpr std::array kSentences{
         ReloadExclusive,
         "is exclusive, like plugin {}, which is to change too, and a reload hands over one of "
         "them: restart the server, or reload with the change of one, then with that of the other; "
-        "one of which only the "
-        "file is another, not the settings, can also have \"plugin swap\" first"},
+        "one of which only the file is another, not the settings, can also have \"plugin swap\" "
+        "first"},
     Sentence{
         ReloadTwin,
         "is exclusive and still runs as plugin {}: add it once that has been removed and has left "
