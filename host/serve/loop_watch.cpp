@@ -18,9 +18,9 @@ namespace net = boost::asio;
 using std::chrono::milliseconds;
 
 std::string to_string(const StuckLoop& stuck) {
-  auto text = fmt::format("loop {} did nothing for {}", stuck.loop, duration_text(stuck.time));
+  auto text = fmt::format("loop {} has had no turn for {}", stuck.loop, duration_text(stuck.time));
   if (!stuck.plugin.empty())
-    text += ": a call of plugin " + stuck.plugin + " does not return (" + stuck.function + ')';
+    text += ": it is kept by plugin " + stuck.plugin + " (" + stuck.function + ')';
   if (stuck.place) text += ", and is in " + to_string(*stuck.place);
   return stuck.suspect().empty() ? text + ", and is in no call of a plugin" : text;
 }

@@ -26,7 +26,7 @@ struct StuckLoop {
   [[nodiscard]] std::string suspect() const { return place ? place->plugin.data() : plugin; }
 };
 
-/// "loop 1 did nothing for 10 s: a call of plugin x does not return (serve()), and is in
+/// "loop 1 has had no turn for 10 s: it is kept by plugin x (serve()), and is in
 /// plugin y generation 2 at offset 0x11f4"
 [[nodiscard]] std::string to_string(const StuckLoop& stuck);
 

@@ -14,7 +14,7 @@ from process import START, Process, settles
 from server import BINARY, SANITIZED, Server, command, configuration
 from swap import SWAPPED, Swap, setUpModule, tearDownModule, version  # noqa: F401
 
-STUCK = r"loop 0 did nothing for \d+ m?s: a call of plugin swapped does not return \(the end of a read\), and is in plugin swapped generation 1 at offset 0x"
+STUCK = r"loop 0 has had no turn for \d+ m?s: it is kept by plugin swapped \(the end of a read\), and is in plugin swapped generation 1 at offset 0x"
 
 
 class StuckLoader(Swap):
@@ -128,7 +128,7 @@ class StuckLoop(Swap):
         os.mkfifo(gate)
         with Server(**self.settings("netrpc"), env=os.environ | {"GATE": str(gate)}) as self.server, wire.dial(self.server.address) as blocking:
             wire.call(blocking, b"", b"waits_at_gate\n", bytes([SWAPPED]))
-            self.assertRegex(self.reload(expected=1), "loop 0 did nothing for")
+            self.assertRegex(self.reload(expected=1), "loop 0 has had no turn for")
             gate.open("w").close()
             with wire.dial(self.server.address) as connection:
                 wire.ping(connection, opening=bytes([wire.RPC]))
@@ -146,7 +146,7 @@ class InTheWindow(Swap):
                 self.addCleanup(swap.kill)
                 swap.wait_for_line("canary begun|window_ms")
                 wire.send(self.enterContext(wire.dial(server.address)), bytes([SWAPPED]))
-                server.wait_for_line(rf"swap {result} generation=2 .*was not well .*a call of plugin swapped does not return \(serve\(\)\)")
+                server.wait_for_line(rf"swap {result} generation=2 .*was not well .*it is kept by plugin swapped \(serve\(\)\)")
                 self.assertEqual(self.plugin(server, "swapped")["generation"], 1)
 
     def test_so_is_one_whose_endpoint_does(self):
@@ -156,7 +156,7 @@ class InTheWindow(Swap):
         self.addCleanup(server.kill)
         command("plugin", "swap", "answerer", version("answerer_hangs"), "--socket", server.socket)
         wire.send(self.enterContext(wire.dial(server.address)), bytes([wire.RPC]) + wire.request(1, "Answer.Now"))
-        there = r"a call of plugin netrpc does not return .*, and is in plugin answerer generation 2 at offset (0x[0-9a-f]+)"
+        there = r"it is kept by plugin netrpc .*, and is in plugin answerer generation 2 at offset (0x[0-9a-f]+)"
         offset = server.wait_for_line("swap rolled back generation=2 .*" + there)[1]
         source = subprocess.check_output(["addr2line", "-f", "-e", version("answerer_hangs"), offset], text=True, timeout=START)
         self.assertEqual(source.split()[0], "answer_now")

@@ -227,7 +227,7 @@ class Unit(Installed):
         self.assertEqual(shown("NRestarts"), "0")
         with wire.dial(SERVER) as connection:
             wire.send(connection, bytes([SWAPPED]))
-            self.await_line("a call of plugin swapped does not return .* is in plugin swapped generation 1 at offset")
+            self.await_line("it is kept by plugin swapped .* is in plugin swapped generation 1 at offset")
         self.await_restart()
         pings(SERVER)()
 

@@ -71,8 +71,9 @@ TEST_F(WatchedLoops, OneWithoutATurnIsLoggedOnceAndAskedOnce) {
   EXPECT_THAT(watch.stuck(), SizeIs(1));
   look(2);
   EXPECT_EQ(
-      to_string(watch.stuck().at(0)), "loop 1 did nothing for 5 s, and is in no call of a plugin");
-  EXPECT_THAT(logged(), ElementsAre(StartsWith("error loop 1 did nothing for 3 s")));
+      to_string(watch.stuck().at(0)),
+      "loop 1 has had no turn for 5 s, and is in no call of a plugin");
+  EXPECT_THAT(logged(), ElementsAre(StartsWith("error loop 1 has had no turn for 3 s")));
   EXPECT_EQ(loops[1].poll(), 1U);
 }
 
@@ -86,13 +87,13 @@ TEST_F(WatchedLoops, OneThatGoesOnIsNotStuckAndCanBeAgain) {
       ElementsAre(
           StartsWith("error loop 1"),
           StartsWith("warning loop 1 goes on after 4 s"),
-          StartsWith("error loop 1 did nothing for 3 s")));
+          StartsWith("error loop 1 has had no turn for 3 s")));
 }
 
 TEST_F(WatchedLoops, TimeCountsInWhichNobodyLooked) {
   look(1);
   look(1, 10s);
-  EXPECT_THAT(logged(), ElementsAre(StartsWith("error loop 1 did nothing for 11 s")));
+  EXPECT_THAT(logged(), ElementsAre(StartsWith("error loop 1 has had no turn for 11 s")));
 }
 
 TEST_F(WatchedLoops, NoneIsStuckForHavingBeenStoppedWithTheProcess) {
@@ -110,7 +111,7 @@ TEST_F(WatchedLoops, OneThatIsStuckInAPluginIsSaidWithIt) {
   look(4);
   EXPECT_EQ(
       to_string(watch.stuck().at(0)),
-      "loop 1 did nothing for 3 s: a call of plugin netrpc does not return (serve())");
+      "loop 1 has had no turn for 3 s: it is kept by plugin netrpc (serve())");
 }
 
 TEST_F(WatchedLoops, TheFirstToTurnIsOneThatIsNotStuck) {
