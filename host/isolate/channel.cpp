@@ -103,4 +103,9 @@ Channel::Received Channel::receive() const {
   return received;
 }
 
+bool Channel::readable() const {
+  pollfd something{socket_.get(), POLLIN, 0};
+  return ::poll(&something, 1, 0) > 0;
+}
+
 } // namespace switchyard::host

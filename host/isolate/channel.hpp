@@ -55,6 +55,9 @@ public:
 
   [[nodiscard]] Received receive() const;
 
+  /// Whether receive() would hear something now.
+  [[nodiscard]] bool readable() const;
+
   [[nodiscard]] int descriptor() const noexcept { return socket_.get(); }
 
   [[nodiscard]] bool open() const noexcept { return socket_.open(); }

@@ -20,6 +20,7 @@
 #include <spdlog/spdlog.h>
 #include <sys/prctl.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cmath>
 #include <csignal>
@@ -37,6 +38,7 @@
 #include <poll.h>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -53,8 +55,14 @@ constexpr std::chrono::milliseconds kMetricsInterval{500};
 /// Error lines that wait for room in the channel, which lesser ones have filled.
 constexpr std::size_t kErrorsKeptMax = 16;
 
+/// How often a swap's look sees whether a plugin that is behind its clients has caught up.
+constexpr std::chrono::milliseconds kCatchUpInterval{10};
+
 /// For what a stopped plugin may leave for a moment: a last post on its way back.
 constexpr std::chrono::seconds kLeftoversLimit{1};
+
+constexpr const char* kTooSlow =
+    "it takes connections more slowly than they come: one has waited for ";
 
 [[noreturn]] void leave(int code) {
   std::fflush(nullptr);
@@ -261,6 +269,7 @@ private:
 
   /// Also of the loops: clients that stay for days bring no connection that would show a stuck one.
   sy_status health(sy_error& error) {
+    too_slow_ = false; // it has been kept all the same
     const auto now = Clock::now();
     if (instance_services_.turns == 0) {
       turns_due_ = now + config_->limits.control_timeout;
@@ -268,22 +277,32 @@ private:
     } else if (now >= turns_due_) {
       return fail(&error, SY_TIMED_OUT, "a loop has had no turn for limits.control_timeout");
     }
+    if (is_behind(now - config_->limits.control_timeout))
+      return fail(&error, SY_BUSY, kTooSlow + std::string{"limits.control_timeout"});
     return make("health()", [&] { return api_->health(instance_, &error); });
   }
 
-  /// For a swap, whose window may be over before health() would find a loop stuck.
+  /// For a swap, whose window may be over before health() would find a loop stuck or behind.
   sy_status turn(sy_error& error) {
-    const auto share = config_->limits.control_timeout * 3 / 4; // the rest is for health()
-    if (instance_services_.loops_left(Clock::now() + share)) return SY_OK;
-    return fail(
-        &error,
-        SY_TIMED_OUT,
-        "a loop has had no turn for three quarters of limits.control_timeout");
+    const auto asked = Clock::now();
+    const auto until = asked + config_->limits.control_timeout * 3 / 4; // the rest is for health()
+    const std::string share = "three quarters of limits.control_timeout";
+    if (!instance_services_.loops_left(until))
+      return fail(&error, SY_TIMED_OUT, "a loop has had no turn for " + share);
+    while (is_behind(asked) && Clock::now() < until)
+      std::this_thread::sleep_for(kCatchUpInterval);
+    too_slow_ = is_behind(asked);
+    return too_slow_ ? fail(&error, SY_BUSY, kTooSlow + share) : SY_OK;
+  }
+
+  [[nodiscard]] bool is_behind(Clock::time_point time) const {
+    return std::ranges::any_of(lanes_, [time](const auto& lane) { return lane->is_behind(time); });
   }
 
   sy_status take_last() {
-    // Most of what drain() may take: at the end of the server nobody else would serve them.
-    const auto share = config_->limits.control_timeout * 3 / 4;
+    // Most of what drain() may take: at the end of the server nobody else would serve them. Who
+    // waits for one that a swap has found too slow is served sooner by the version before.
+    const auto share = too_slow_ ? Clock::duration{} : config_->limits.control_timeout * 3 / 4;
     on_each_lane([share](ChildLane& lane) { lane.take_last(share); });
     return SY_OK;
   }
@@ -366,6 +385,7 @@ private:
   std::uint64_t lost_lines_ = 0;
   std::map<std::string, double> told_; ///< of each metric
   Clock::time_point turns_due_;        ///< of the loops, as health() has asked for them
+  bool too_slow_ = false;              ///< at the last turn(), and not asked for its health since
   Log log_{spdlog::level::warn, LogFormat::Plain};
   std::shared_ptr<const Config> config_;
   Loops loops_;

@@ -53,12 +53,15 @@ void ChildLane::take_for(Loop::Clock::duration limit) {
   // While the host has not been told of one, it would give that one to another process as well.
   while (code_ != nullptr && untold_.empty()) {
     if (untaken_) {
+      const std::chrono::nanoseconds arrival{untaken_->passed.arrival};
       take_announced();
-      if (Loop::Clock::now() >= until) return;
-      continue;
+      if (Loop::Clock::now() < until) continue;
+      if (!channel_.readable()) break;
+      reached_ = Loop::Clock::time_point{arrival};
+      return;
     }
     auto received = channel_.receive();
-    if (received.heard == Channel::Heard::Nothing) return;
+    if (received.heard == Channel::Heard::Nothing) break;
     const auto* passed = std::get_if<Passed>(&received.message);
     // A host that has gone, or that is none: the main thread sees it as well, but this loop would
     // not rest until then.
@@ -67,6 +70,7 @@ void ChildLane::take_for(Loop::Clock::duration limit) {
     untaken_.emplace(Untaken{*passed, std::move(received.descriptor)});
     tell(Taken{});
   }
+  reached_ = Loop::Clock::time_point::max();
 }
 
 void ChildLane::take_last(Loop::Clock::duration limit) {

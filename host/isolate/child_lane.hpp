@@ -6,6 +6,7 @@
 
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 
+#include <atomic>
 #include <deque>
 #include <optional>
 #include <set>
@@ -26,6 +27,12 @@ public:
   /// Takes what is there, for about `limit` at most, and nothing after it: what the host has not
   /// been told of by then, it gives to another generation.
   void take_last(Loop::Clock::duration limit);
+
+  /// Whether connections wait for the plugin, and the last one that it has got to had arrived
+  /// before `time`. As of the last turn. Any thread.
+  [[nodiscard]] bool is_behind(Loop::Clock::time_point time) const noexcept {
+    return reached_.load(std::memory_order_relaxed) < time;
+  }
 
 private:
   using Descriptor = boost::asio::posix::basic_stream_descriptor<Loop::Executor>;
@@ -50,6 +57,8 @@ private:
   bool takes_ = true;
   const ServedCode* code_ = nullptr;
   std::optional<Untaken> untaken_;
+  /// The arrival of the last connection that was taken; the end of time when no more wait.
+  std::atomic<Loop::Clock::time_point> reached_{Loop::Clock::time_point::max()};
   std::deque<Message> untold_;                   ///< the host does not read, now
   std::set<std::string, std::less<>> listeners_; ///< names that connections refer to
 };

@@ -46,7 +46,8 @@ Passed describe(const Connection& connection, std::uint32_t protocol) {
       .server_name = text(info.server_name),
       .peer_names = text(info.peer_names),
       .remote = info.remote,
-      .local = info.local};
+      .local = info.local,
+      .arrival = Loop::Clock::now().time_since_epoch().count()};
 }
 
 void forgo_goodbye(const sy_pump& pump) {

@@ -135,7 +135,8 @@ auto fields(Of<Passed> auto& passed) {
       passed.server_name,
       passed.peer_names,
       passed.remote,
-      passed.local);
+      passed.local,
+      passed.arrival);
 }
 
 auto fields(Of<Counted> auto& counted) {

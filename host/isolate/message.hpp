@@ -31,7 +31,7 @@ enum class Function : std::uint8_t {
   AbortAll,
   Stop,
   TakeLast, ///< comes before Drain
-  Turn,     ///< of every loop; comes before the Health of a swap
+  Turn,     ///< of every loop, and of the connections that wait; before the Health of a swap
   Count
 };
 
@@ -99,6 +99,7 @@ struct Passed {
   std::string peer_names;
   std::string remote;
   std::string local;
+  std::int64_t arrival = 0; ///< at the lane, in nanoseconds of CLOCK_MONOTONIC
 
   friend bool operator==(const Passed&, const Passed&) = default;
 };

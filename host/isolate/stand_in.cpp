@@ -379,7 +379,7 @@ Answer StandIn::carry_out(const Call& call, Clock::time_point until) {
   // A rehearsal may forgive a "no" of health(): its later steps find a loop that hangs.
   if (call.function == Function::Health && !plugin_.trial) {
     auto turned = exchange({Function::Turn}, until);
-    loop_stuck_ = turned.status != SY_OK && process_.running();
+    loop_stuck_ = turned.status == SY_TIMED_OUT && process_.running();
     if (turned.status != SY_OK) return turned;
   }
   auto answer = exchange(call, until);

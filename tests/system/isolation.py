@@ -435,6 +435,12 @@ class Versions(VersionCase):
         self.assertEqual(process.wait(), 1)
         return process.log
 
+    def crowd(self, many):
+        clients = [self.enterContext(wire.dial(self.address)) for _ in range(many)]
+        for client in clients:
+            wire.send(client, bytes([SWAPPED]))
+        return clients
+
     def kill_and_see_it_back(self):
         os.kill(self.plugin()["process"]["pid"], signal.SIGKILL)
         self.assertTrue(settles(lambda: self.plugin()["process"]["restarts"] == 1))
@@ -469,9 +475,7 @@ class Versions(VersionCase):
         process = self.start()
         slow = self.plugin()["process"]["pid"]
         freeze(slow)
-        clients = [self.enterContext(wire.dial(self.address)) for _ in range(many)]
-        for client in clients:
-            wire.send(client, bytes([SWAPPED]))
+        clients = self.crowd(many)
         self.assertTrue(settles(lambda: self.plugin()["connections"] == many))
         seen = len(process.lines)
         self.addCleanup(Process([BINARY, "plugin", "swap", "swapped", "--socket", self.socket]).kill)
@@ -488,9 +492,7 @@ class Versions(VersionCase):
         many = 200  # a minute of its time
         self.write(host={"loops": 1}, limits={"connections_per_client": 2 * many, "control_timeout": "16s"}, swap={"window": "0s"}, library=self.directory / "swapped_slow_in_serve.so")
         process = self.start()
-        clients = [self.enterContext(wire.dial(self.address)) for _ in range(many)]
-        for client in clients:
-            wire.send(client, bytes([SWAPPED]))
+        clients = self.crowd(many)
         self.assertTrue(settles(lambda: self.plugin()["connections"] > many / 2))
         self.ask("plugin", "swap", "swapped", self.good)
         self.assertEqual({wire.read_to_end(client) for client in clients}, {b"slow_in_serve\n", b"good\n"})
@@ -565,6 +567,20 @@ class Versions(VersionCase):
         self.assertEqual(self.says(), b"good\n")
         process.wait_for_line("generation 2 lost its process in its drain: .*stood still before drain")
         process.stop()
+
+    def test_nor_while_its_clients_wait_ever_longer(self):
+        many = 100  # half a minute of its time
+        limits = {"connections_per_client": 2 * many, "control_timeout": "8s"}
+        self.write(host={"loops": 1}, limits=limits, swap={"window": "60s", "health_interval": "60s"})
+        process = self.start()
+        self.ask("plugin", "swap", "swapped", self.directory / "swapped_slow_in_serve.so")
+        clients = self.crowd(many)
+        self.assertTrue(settles(lambda: self.plugin()["connections"] > many / 2))
+        self.ask("plugin", "swap", "swapped", self.directory / "swapped_unwell.so", expected=1)  # which ends the window with a look
+        process.wait_for_line("swap rolled back generation=2 .*takes connections more slowly than they come")
+        self.assertEqual({wire.read_to_end(client) for client in clients}, {b"slow_in_serve\n", b"good\n"})
+        process.stop()
+        self.assertNotIn("process ended", process.log)
 
     def test_a_reload_does_not_flip_to_one_whose_process_has_ended(self):
         self.write(isolation="none")
@@ -730,6 +746,16 @@ class Versions(VersionCase):
         with wire.dial(self.address) as connection:
             wire.send(connection, bytes([SWAPPED]))
             process.wait_for_line("plugin.swapped: not well: .*a loop has had no turn")
+
+    def test_nor_is_one_that_is_far_behind_its_clients_until_it_has_caught_up(self):
+        many = 30  # nine seconds of its time
+        self.write(host={"loops": 1}, library=self.directory / "swapped_slow_in_serve.so", limits={"control_timeout": "4s"})
+        process = self.start()
+        clients = self.crowd(many)
+        process.wait_for_line("plugin.swapped: not well: .*takes connections more slowly than they come")
+        self.assertEqual({wire.read_to_end(client) for client in clients}, {b"slow_in_serve\n"})
+        process.wait_for_line("plugin.swapped: well again")
+        process.stop()
 
     def test_one_that_takes_nothing_is_started_again(self):
         self.write(limits={"control_timeout": "4s" if SANITIZED else "2s", "restart_wait": "60s"})

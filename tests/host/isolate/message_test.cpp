@@ -21,14 +21,16 @@ const Passed kPassed{
     .server_name = "s.dc1",
     .peer_names = "a\nb",
     .remote = "127.0.0.1:1",
-    .local = "127.0.0.1:2"};
+    .local = "127.0.0.1:2",
+    .arrival = 0x0102};
 
 const std::string kPassedBytes = "\x05\x02\0\0\0\0\0\x01\0\x01\0\0\0\x0e\0\0\0\x01"s +
                                  "\x06\0server"s + "\x02\0h2"s + "\x05\0s.dc1"s + "\x03\0a\nb"s +
                                  "\x0b\0"
                                  "127.0.0.1:1"s +
                                  "\x0b\0"
-                                 "127.0.0.1:2"s;
+                                 "127.0.0.1:2"s +
+                                 "\x02\x01\0\0\0\0\0\0"s;
 
 TEST(Message, HasTheseBytes) {
   const struct {
