@@ -82,8 +82,8 @@ std::string peers_text(const json::object& answer) {
   }
   const auto* machine = answer.if_contains("state_machine");
   if (machine != nullptr && *machine == false) {
-    shown += "nothing is applied: no state machine is there, or it has failed (\"switchyard plugin "
-             "why raft\")\n";
+    shown += "nothing is applied: no state machine is there, or it has failed (\"switchyard "
+             "status\")\n";
   }
   return shown;
 }

@@ -277,6 +277,20 @@ class Swap(unittest.TestCase):
             self.assertRegex(command("reload", "--socket", leader.server.socket), "raft_kv +removed")
             until(lambda: any(node.leads() for node in cluster.alive(leader)), "another one leads")
 
+    def test_so_does_one_that_has_never_had_one(self):
+        with self.cluster() as cluster:
+            leader = cluster.leader()
+            bare = cluster.alive(leader)[0]
+            bare.hang_up()
+            tables = bare.server.file.read_text().split("\n\n")
+            bare.server.file.write_text("\n\n".join(table for table in tables if "raft_kv" not in table))
+            command("reload", "--socket", bare.server.socket)
+            self.swap(bare, "raft", self.version("raft"))  # which knows of none
+            term = lambda: json.loads(command("cluster", "peers", "--json", "--socket", bare.server.socket))["term"]
+            before = term()
+            command("cluster", "transfer", bare.name, "--socket", leader.server.socket)
+            until(lambda: term() > before + 1 and any(node.leads() for node in cluster.alive(bare)), "another one leads after it")
+
     def test_an_address_that_the_cluster_does_not_know_is_told(self):
         node = Ours("s1", self.directory).start(bootstrap=True, swap={"pause": "10s"})
         self.addCleanup(node.kill)

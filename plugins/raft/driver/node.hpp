@@ -416,7 +416,7 @@ private:
   Time machine_failed_at_{};                   ///< since when, if there is one
   std::optional<std::uint64_t> failed_behind_; ///< what was applied then
   std::string snapshot_error_;       ///< why the leader's last was not taken; until something is
-  std::optional<Time> machine_seen_; ///< when it last had one
+  std::optional<Time> machine_seen_; ///< when it last had one, or has begun without
   Time gives_way_after_{};           ///< when it cannot apply and leads again
   std::string inherited_error_;      ///< of the state machine that is about to be bound
   std::uint64_t apply_to_ = 0;

@@ -276,9 +276,9 @@ void Node::give_way() {
   constexpr int kElections = 10;
   constexpr int kElectionsToReturn = 3; // of a state machine that is only being replaced
   const auto time = now();
-  if (machine_) machine_seen_ = time;
+  if (machine_ || !machine_seen_) machine_seen_ = time; // its plugin may never come up
   const auto machine_left =
-      machine_seen_ && time > *machine_seen_ + kElectionsToReturn * settings_.core.election_timeout;
+      time > *machine_seen_ + kElectionsToReturn * settings_.core.election_timeout;
   const auto applies_nothing = !machine_error_.empty() || machine_left || machine_stands_still() ||
                                caller_stands_still() || disk_stands_still();
   if (!applies_nothing || leader_.role != Role::Leader || time < gives_way_after_) return;
