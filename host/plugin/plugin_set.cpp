@@ -55,6 +55,21 @@ std::optional<Refusal> lost_provider(const Instance& user, const auto& plugins) 
   return std::nullopt;
 }
 
+/// The first interface that the candidate of `provider` lacks, and one of `plugins` requires of it.
+std::optional<Refusal> dropped_interface(const Generations& provider, const auto& plugins) {
+  if (!provider.in_use()) return std::nullopt;
+  for (const auto& user : plugins) {
+    if (user.get() == &provider || !user->in_use()) continue;
+    for (const auto& required : user->serving().manifest()->requires_) {
+      const auto& interface = required.interface;
+      if (!required.optional && provides(*provider.serving().manifest(), interface) &&
+          !provides(*provider.candidate()->manifest(), interface))
+        return refuse(RefusalCode::InterfaceDropped, provider.name(), {interface, user->name()});
+    }
+  }
+  return std::nullopt;
+}
+
 /// A plan among those that serve takes the provider of `user` for missing when it has failed.
 Refusal corrected(const Refusal& refusal, const Instance& user, const auto& plugins) {
   if (refusal.code != RefusalCode::ProviderMissing) return refusal;
@@ -347,6 +362,7 @@ Generations* PluginSet::find(std::string_view name) const noexcept {
 
 OrRefusal<void> PluginSet::fits(const Generations& plugin) const {
   const auto& s = *state_;
+  if (auto dropped = dropped_interface(plugin, s.plugins)) return *std::move(dropped);
   const auto among = [&](const std::vector<const Manifest*>& before) {
     return no_worse(s.config, before, s.with_candidate(before, plugin));
   };

@@ -217,6 +217,10 @@ constexpr std::array kSentences{
     Sentence{ProviderFailed, "requires {} of plugin {}, which does not serve"},
     Sentence{ProviderTwice, "provides {}, which plugin {} provides already: enable one of them"},
     Sentence{
+        InterfaceDropped,
+        "the new version does not provide {}, which plugin {} requires: is it the right file? Else "
+        "replace or remove that plugin first"},
+    Sentence{
         Cycle, "requires itself through others ({}): one of these requirements has to be optional"},
     Sentence{
         RestartCycle,
@@ -324,7 +328,7 @@ constexpr std::array kSentences{
         "is exclusive, like plugin {}, which is to change too, and a reload hands over one of "
         "them: restart the server, or reload with the change of one, then with that of the other; "
         "one of which only the file is another, not the settings, can also have \"plugin swap\" "
-        "first"},
+        "first, and one that was swapped in has to, for a restart keeps it"},
     Sentence{
         ReloadTwin,
         "is exclusive and still runs as plugin {}: add it once that has been removed and has left "

@@ -88,6 +88,7 @@ enum class RefusalCode : std::uint8_t {
   ProviderTooOld,
   ProviderFailed,
   ProviderTwice,
+  InterfaceDropped,
   Cycle,
   RestartCycle,
   // of a swap

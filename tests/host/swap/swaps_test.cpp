@@ -775,8 +775,10 @@ TEST_F(Swapping, ShowsItsPlanAndChangesNothing) {
   EXPECT_THAT(json::serialize(last.at("registrations")), HasSubstr("of plugin alarm"));
   EXPECT_EQ(last.at("not_now").as_string(), "");
   EXPECT_EQ(last.at("connections").to_number<int>(), 0);
-  EXPECT_THAT(answer(swaps->plan("clock", yard.put("one"))), HasSubstr("requires test.clock/1"))
-      << "the alarm would lose its clock";
+  EXPECT_THAT(
+      answer(swaps->plan("clock", yard.put("one"))),
+      HasSubstr(
+          "clock: the new version does not provide test.clock/1, which plugin alarm requires"));
   EXPECT_EQ(plugin("clock").live(), 1U);
   EXPECT_EQ(plugin("clock").serving().generation(), 1U);
 }
