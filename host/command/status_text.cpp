@@ -224,6 +224,11 @@ std::string plugin_text(const json::object& plugin) {
         "calls"}) {
     add(key, field(plugin, key));
   }
+  if (field(plugin, "state") == "failed") {
+    add("once mended",
+        "\"switchyard plugin swap " + field(plugin, "name") +
+            "\" tries it again, or a reload if its settings have changed");
+  }
   add("failed calls", field(plugin, "failed_calls"));
   if (const auto other = field(plugin, "library_sha256"); !other.empty())
     add("new file", "the library has sha256 " + other + " now: a swap to it brings that in");

@@ -94,7 +94,9 @@ TEST(PluginText, SaysWhy) {
       "raft: failed\n"
       "  why          raft.so is empty: copy it again\n"
       "  generation   1\n"
-      "  library      raft.so\n");
+      "  library      raft.so\n"
+      "  once mended  \"switchyard plugin swap raft\" tries it again, or a reload if its settings "
+      "have changed\n");
 }
 
 TEST(PluginText, NamesTheOtherGenerationsAndTheLastSwap) {
