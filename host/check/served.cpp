@@ -3,6 +3,7 @@
 #include <host/check/trial_certificate.hpp>
 #include <host/control/client.hpp>
 #include <host/file/read_file.hpp>
+#include <host/json/member.hpp>
 #include <host/log/clean.hpp>
 #include <host/plugin/child_process.hpp>
 #include <host/plugin/refusal.hpp>
@@ -27,6 +28,7 @@
 #include <spawn.h>
 #include <sstream>
 #include <system_error>
+#include <thread>
 #include <unistd.h>
 #include <utility>
 
@@ -291,6 +293,15 @@ std::uint64_t Served::connections_left(std::chrono::milliseconds limit) const {
     }
     if (left == 0 || Clock::now() > deadline) return left;
     pause();
+  }
+}
+
+std::string Served::unwell(std::chrono::milliseconds limit) const {
+  // The plugins are asked in turn, and an answer is heard an interval later.
+  std::this_thread::sleep_for(kTrialHealthInterval * (others() + 3));
+  for (const auto deadline = Clock::now() + limit;; pause()) {
+    auto sentence = text(plugin(), "unwell");
+    if (sentence.empty() || Clock::now() > deadline) return sentence;
   }
 }
 

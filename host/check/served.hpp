@@ -56,6 +56,9 @@ inline constexpr std::string_view kUnderTrial = "trial";
 /// What that configuration is called where a sentence names its file.
 inline constexpr std::string_view kTrialFile = "plugin check";
 
+/// How often one of its plugins is asked for its health: no case lasts the second of a server.
+inline constexpr std::chrono::milliseconds kTrialHealthInterval{50};
+
 /// A whole server in a process of its own, that works in a directory of its own and serves a
 /// plugin. Ended and cleaned up by the destructor.
 class Served {
@@ -69,6 +72,8 @@ public:
   Served& operator=(Served&&) = delete;
 
   [[nodiscard]] std::size_t protocols() const noexcept { return ports_.size(); }
+
+  [[nodiscard]] bool isolated() const noexcept { return isolated_; }
 
   /// How many plugins are served with it; see name_of_other().
   [[nodiscard]] std::size_t others() const noexcept { return with_.size(); }
@@ -104,6 +109,10 @@ public:
 
   /// Waits, at most `limit`, until it has no connection open any more; how many are left.
   [[nodiscard]] std::uint64_t connections_left(std::chrono::milliseconds limit) const;
+
+  /// Waits until the plugin has been asked for its health, and at most `limit` until that is good.
+  /// The host's sentence when it is not.
+  [[nodiscard]] std::string unwell(std::chrono::milliseconds limit) const;
 
   /// How many connections the plugin has not taken.
   [[nodiscard]] std::uint64_t refused() const;

@@ -74,10 +74,11 @@ int serve_on_trial() {
   config.plugins.push_back(plugin(
       std::string{kUnderTrial}, request.at("file").as_string(), request.at("config").as_string()));
   if (request.at("isolated").as_bool()) config.plugins.back().isolation = Isolation::Process;
-  return run(config, [](const std::vector<std::string>& sentences) {
+  const auto complain = [](const std::vector<std::string>& sentences) {
     for (const auto& sentence : sentences)
       std::fprintf(stderr, "\nrefused: %s\n", sentence.c_str()); // the plugin may have begun a line
-  });
+  };
+  return run(config, complain, kTrialHealthInterval);
 }
 
 } // namespace switchyard::host

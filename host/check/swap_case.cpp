@@ -94,13 +94,32 @@ swap_once(Served& served, const Examined& plugin, std::uint32_t number, CaseResu
   return generations_in(*after, {"retained"});
 }
 
+/// Whether descriptors or threads, of which `counted` swaps have left `grown` more, go on growing.
+/// If not, they are the serving generation's, and the one before was looked at too soon.
+bool grows_on(
+    Served& served,
+    const Examined& plugin,
+    std::size_t grown,
+    std::uint32_t counted,
+    CaseResult& result) {
+  const auto after = served.state();
+  const auto more = std::min<std::size_t>(counted, 2 * counted / grown + 1);
+  for (std::uint32_t swap = 1; swap <= more; ++swap) {
+    if (!swap_once(served, plugin, kWarm + counted + swap, result)) return true;
+  }
+  return held_beyond(after, served.settled(after)) != 0;
+}
+
 void judge_swaps(
-    const Served& served,
+    Served& served,
+    const Examined& plugin,
     const ProcessState& before,
     const ProcessState& after,
     std::uint32_t counted,
     CaseResult& result) {
-  if (counted > 0) judge_growth(before, after, counted, "swap", result);
+  const auto grown_by = held_beyond(before, after);
+  if (counted > 0 && grown_by > 0 && grows_on(served, plugin, grown_by, counted, result))
+    judge_growth(before, after, counted, "swap", result);
   if (counted < kGrowthFrom || after.resident <= before.resident) return;
   const auto each = (after.resident - before.resident) / counted;
   if (each <= kGrowthMax) return;
@@ -222,7 +241,7 @@ void swap_often(const PluginCheck& trial, const Examined& plugin, CaseResult& re
   judge_errors(*served, "after " + result.did, result);
   auto after = served->settled(before);
   if (served->retained().empty()) {
-    judge_swaps(*served, before, after, done - std::min(done, kWarm), result);
+    judge_swaps(*served, plugin, before, after, done - std::min(done, kWarm), result);
   } else {
     for (auto* state : {&before, &after}) // the host keeps the copy of each open
       std::erase(state->descriptors, kFileOfTheTrial);

@@ -19,6 +19,7 @@ namespace {
 constexpr std::size_t kTogether = 50;          ///< connections open at once
 constexpr std::size_t kWarmRounds = 8;         ///< rounds until pools and buffers have grown
 constexpr auto kSettle = 12s;                  ///< by then the log has a loop that is stuck
+constexpr auto kRecover = 3s;                  ///< for a health that the load has spoilt
 constexpr std::uint64_t kLeftMax = 128U << 10; ///< bytes that a series of connections may leave
 constexpr std::size_t kLeakSeries = 8;         ///< a pool grows in some series, a leak in every one
 constexpr std::size_t kPoolMax = 256; ///< descriptors and threads that no pool is taken to add
@@ -58,7 +59,15 @@ public:
     if (!judge_held(count) || !judge_memory(allocated, count)) return;
     judge_errors(served_, when_, result_);
     const auto goes_on = answers_again(served_, plugin_, answered);
+    const auto unwell = served_.unwell(kRecover);
     if (!alive()) return;
+    if (!unwell.empty()) {
+      result_.find(
+          when_ + ", and " + std::to_string(kRecover.count()) +
+          " s after all had gone, it was not well (" + said_by_host(unwell) +
+          "), for which a server takes a new version back: let nothing that a peer does fail "
+          "health()");
+    }
     if (!goes_on) {
       result_.find(with_errors(
           served_,

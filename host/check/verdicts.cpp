@@ -90,7 +90,21 @@ void judge_forgotten(const Served& served, CaseResult& result) {
   if (const auto left = forced(served, " open, which w"))
     result.find("it " + *left + " for it: " + remedy("connection"));
   if (const auto left = forced(served, "running after stop()"))
-    result.find("it " + *left + ": " + remedy("timer"));
+    result.find("it " + *left + ": " + remedy("timer") + ", also where no drain() has come before");
+}
+
+/// In a process of its own that does no harm. Of a plugin that is served in the server's, such a
+/// process is a trial, which stops it as a swap does that has failed.
+void judge_left_to_process(const Served& served, CaseResult& result) {
+  const auto left = served.left_to_process();
+  if (left.empty()) return;
+  if (served.isolated())
+    return result.notes.push_back("only the end of its process has ended " + left.front());
+  result.find(
+      "it left " + left.front() +
+      " behind when it was stopped without a drain(), as after a swap that has failed; that can "
+      "crash a server: " +
+      remedy(left.front()));
 }
 
 /// Finds what has kept generations in memory; for a plugin in Rust whose runtime did it, a note.
@@ -169,8 +183,7 @@ void judge_end(
   judge_forgotten(served, result);
   if (const auto failed = served.failed_stops(); !failed.empty())
     result.find(when + ", stop() failed, and destroy() was not called: " + failed.front());
-  if (const auto left = served.left_to_process(); !left.empty())
-    result.notes.push_back("only the end of its process has ended " + left.front());
+  judge_left_to_process(served, result);
   if (const auto failed = served.failed_drain(); !failed.empty())
     result.find(
         when + ", " + failed +

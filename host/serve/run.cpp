@@ -148,7 +148,7 @@ public:
   }
 
   /// Returns when the server, which has started, has drained, or has had the time to.
-  void run() {
+  void run(std::chrono::milliseconds health_interval) {
     for (const auto& plugin : server_.plugins().plugins()) {
       if (plugin->serving().state() == PluginState::Serving) records_->started(*plugin);
     }
@@ -184,6 +184,7 @@ public:
     plugins_.emplace(server_.services().interfaces, post);
     wait_for_signal();
     look_after();
+    look_at_health(health_interval);
     context_->run();
     save_records();
   }
@@ -228,11 +229,18 @@ private:
       server_.look_at_loops();
       server_.look_at_certificate();
       server_.look_at_capacity();
-      if (!reloads_->under_way()) server_.look_at_plugins();
       if (watched_ && !server_.stuck_loop()) tell_supervisor("WATCHDOG=1");
       save_records();
       keep_socket();
       look_after();
+    });
+  }
+
+  void look_at_health(std::chrono::milliseconds interval) {
+    health_look_.expires_after(interval);
+    health_look_.async_wait([this, interval](boost::system::error_code) {
+      if (!reloads_->under_way()) server_.look_at_plugins();
+      look_at_health(interval);
     });
   }
 
@@ -346,6 +354,7 @@ private:
   net::steady_timer deadline_{*context_};
   net::steady_timer postponed_{*context_};
   net::steady_timer look_{*context_};
+  net::steady_timer health_look_{*context_};
   const bool watched_ = std::getenv("WATCHDOG_USEC") != nullptr; ///< sd_watchdog_enabled(3)
   bool draining_ = false;
   std::unique_ptr<ControlServer> socket_;
@@ -373,7 +382,7 @@ void take_no_more_signals() noexcept {
 
 } // namespace
 
-int run(const Config& config, const Complain& complain) {
+int run(const Config& config, const Complain& complain, std::chrono::milliseconds health_interval) {
   std::signal(SIGPIPE, SIG_IGN); // a peer that has gone is an error code of the write
   std::signal(SIGXFSZ, SIG_IGN); // and so is a file beyond `ulimit -f`
   const SignalStack for_crashes; // this thread calls into plugins for the command line
@@ -408,7 +417,7 @@ int run(const Config& config, const Complain& complain) {
     trim_heap(); // of what only the start has needed
     log.component("listen")->info("ready");
     tell_supervisor("READY=1");
-    control->run();
+    control->run(health_interval);
   } else {
     complain(problems);
   }

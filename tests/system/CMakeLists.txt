@@ -130,7 +130,8 @@ switchyard_faulty(faulty/manifest.json good reuses_memory keeps_a_line logs_its_
   leaves_a_thread leaves_a_timer keeps_ticking never_drains fails_to_drain keeps_connections blocks_in_serve crashes_on_a_byte hangs_in_stop nodelete
   adopts_and_fails misses_its_backend miscounts_on_a_byte traps_in_activate
   exits_in_stop fails_to_stop blocks_in_send imports_alarm fails_on_a_byte is_full drops_its_own drops_what_it_inherits fills_a_pool traps_in_destroy
-  crashes_under_tls leaks_under_tls closes_zero closes_twice killed_by_a_setting closes_and_refuses closes_and_disclaims writes_off_its_loop)
+  crashes_under_tls leaks_under_tls closes_zero closes_twice killed_by_a_setting closes_and_refuses closes_and_disclaims writes_off_its_loop
+  joins_in_drain falls_ill opens_late)
 file(READ faulty/manifest.json manifest)
 string(JSON user SET "${manifest}" requires "[{\"interface\": \"switchyard.netrpc.client/1\"}]")
 file(CONFIGURE OUTPUT ${faulty}/user.json CONTENT "${user}" @ONLY)

@@ -29,7 +29,9 @@ FAULTS = {
     "leaves_memory_each": ("connections", r"^about [12]\d\d\d bytes of memory stay behind with each connection: free what"),
     "leaves_a_thread": ("swaps", r"crashed|threads more run after 10 swaps"),
     "leaves_a_timer": ("life", r"^its code had to stay in memory: 1 timer left: stop every timer, on its loop, before stop\(\) returns$"),
-    "keeps_ticking": ("life", r"^it left 1 timer running after stop\(\): stop every timer, on its loop, before stop\(\) returns$"),
+    "keeps_ticking": ("life", r"^it left 1 timer running after stop\(\): stop every timer, on its loop, before stop\(\) returns, also where no drain"),
+    "joins_in_drain": ("swaps", r"^it left 1 thread behind when it was stopped without a drain\(\), .*: join every thread before stop\(\) returns$"),
+    "falls_ill": ("connections", r", it was not well \(health\(\) failed: too many guests\), for which a server takes a new version back"),
     "never_drains": ("life", r"it did not drain within 10 s and was cut although no peer was left: .* call done\(\) of drain\(\)"),
     "miscounts_on_a_byte": ("nonsense", r"^while malformed connections came .*, it did not drain within 10 s and was cut although no peer"),
     "keeps_connections": ("connections", r"^\d+ of 400 connections stayed open 12 s after their peers had gone: close one whose peer"),
@@ -140,6 +142,9 @@ class GoodPlugins(unittest.TestCase):
     def test_one_whose_pool_fills_late(self):
         self.assertIn("grew by 8 and then no more", self.passes(FAULTY / "faulty_fills_a_pool.so"))
 
+    def test_one_that_has_more_open_after_the_swaps_but_not_ever_more(self):
+        self.passes(FAULTY / "faulty_opens_late.so")
+
     def test_one_that_drops_connections_of_its_own(self):
         self.passes(FAULTY / "faulty_drops_its_own.so")
 
@@ -156,7 +161,7 @@ class GoodPlugins(unittest.TestCase):
 class BadPlugins(unittest.TestCase):
     def test_hear_what_is_wrong(self):
         def checked(fault):
-            options = ["--swaps", "40"] if fault == "leaves_memory" else []
+            options = {"leaves_memory": ["--swaps", "40"], "joins_in_drain": ["--swaps", "1"]}.get(fault, [])
             return check(FAULTY / f"faulty_{fault}.so", "--quick", *options)
 
         with concurrent.futures.ThreadPoolExecutor(4) as several:  # they mostly wait

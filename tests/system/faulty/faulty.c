@@ -4,6 +4,7 @@
 #include <switchyard/loops.h>
 #include <switchyard/plugin.h>
 #include <switchyard/succession.h>
+#include <switchyard/threads.h>
 
 #undef NDEBUG
 #include <sys/socket.h>
@@ -46,6 +47,9 @@ struct sy_instance {
   const sy_interfaces* interfaces;
   sy_interface* handle;
   const volatile char* table; /* of a provider */
+  sy_thread* worker;
+  sem_t enough; /* of its work */
+  int file;
 };
 
 struct guest {
@@ -194,8 +198,23 @@ static void start_timer(void* context) {
 }
 #endif
 
+#if defined(JOINS_IN_DRAIN)
+static const sy_threads* threads_of(const sy_instance* instance) {
+  return instance->host->service(instance->host, SY_THREADS);
+}
+
+static void work(void* enough) {
+  sem_wait(enough);
+}
+#endif
+
 static sy_status start(sy_instance* instance, sy_error* error) {
   (void)instance, (void)error;
+#if defined(JOINS_IN_DRAIN)
+  sem_init(&instance->enough, 0, 0);
+  (void)threads_of(instance)->spawn(
+      instance->host, (sy_string){"worker", 6}, work, &instance->enough, &instance->worker);
+#endif
   return SY_OK;
 }
 
@@ -224,6 +243,13 @@ static sy_status activate(sy_instance* instance, sy_error* error) {
   __builtin_trap();
 #elif defined(KEEPS_A_LINE)
   on_first_loop(instance, open_line);
+#elif defined(OPENS_LATE) /* no fault: as if the generations before had been looked at too soon */
+  instance->file = open("activations", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  if (write(instance->file, "x", 1) != 1) return SY_INTERNAL;
+  if (lseek(instance->file, 0, SEEK_CUR) < 15) {
+    close(instance->file);
+    instance->file = -1;
+  }
 #endif
   return SY_OK;
 }
@@ -380,6 +406,8 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
     see_off(guest, SY_CLOSE_LIMIT);
     return SY_OK;
   }
+#elif defined(FALLS_ILL)
+  __atomic_fetch_add(&instance->places, 1, __ATOMIC_RELAXED);
 #elif defined(DRAINS_AT_ONCE)
   last[instance->loops->current(instance->host)] = guest;
 #elif defined(FILLS_A_POOL)  /* no fault: once it has been warmed up, and up to a bound */
@@ -416,6 +444,10 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 
 static sy_status health(sy_instance* instance, sy_error* error) {
   (void)instance, (void)error;
+#if defined(FALLS_ILL)
+  strcpy(error->text, "too many guests");
+  if (__atomic_load_n(&instance->places, __ATOMIC_RELAXED) > 100) return error->code = SY_LIMIT;
+#endif
   return SY_OK;
 }
 
@@ -426,6 +458,9 @@ drain(sy_instance* instance, uint64_t deadline, sy_drain_done done, void* contex
   on_first_loop(instance, close_line);
 #elif defined(DROPS_WHAT_IT_INHERITS)
   see_all_off(instance);
+#elif defined(JOINS_IN_DRAIN)
+  sem_post(&instance->enough);
+  threads_of(instance)->join(instance->host, instance->worker);
 #endif
 #if defined(NEVER_DRAINS)
   (void)done, (void)context;
@@ -471,6 +506,8 @@ static void destroy(sy_instance* instance) {
 #if defined(FILLS_A_POOL)
   for (int place = 0; place < kPool && pool[place] != 0; ++place)
     close(pool[place]);
+#elif defined(OPENS_LATE)
+  if (instance->file > 0) close(instance->file);
 #elif defined(CLOSES_ZERO) /* as a member that calloc() has filled, and nothing else */
   close(0);
 #elif defined(TRAPS_IN_DESTROY)
