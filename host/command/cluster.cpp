@@ -250,7 +250,8 @@ ExitCode transfer(const Target& target, const std::string& from, const std::stri
           return report(
               target.output,
               kFailed,
-              (to.empty() ? "no other server has" : to + " has not") + " taken over, and " +
+              (to.empty() ? "no other server has" : to + " has not") +
+                  " taken over, or not for long, and " +
                   (leader.empty() ? "nobody is known to lead" : leader + " leads") +
                   ": see \"switchyard cluster peers\", and the logs of the others");
         }

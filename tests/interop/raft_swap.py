@@ -288,7 +288,8 @@ class Swap(unittest.TestCase):
             self.swap(bare, "raft", self.version("raft"))  # which knows of none
             term = lambda: json.loads(command("cluster", "peers", "--json", "--socket", bare.server.socket))["term"]
             before = term()
-            command("cluster", "transfer", bare.name, "--socket", leader.server.socket)
+            with contextlib.suppress(AssertionError):  # it may lead too briefly for the command to see that
+                command("cluster", "transfer", bare.name, "--socket", leader.server.socket)
             until(lambda: term() > before + 1 and any(node.leads() for node in cluster.alive(bare)), "another one leads after it")
 
     def test_an_address_that_the_cluster_does_not_know_is_told(self):

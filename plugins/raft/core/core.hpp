@@ -116,6 +116,9 @@ public:
   /// Hands leadership over, to the voter that is furthest if `server` is empty.
   void transfer(CallId call, std::string_view server, Time now);
 
+  /// Of a leader: whether another voter answers it. None does right after its election.
+  [[nodiscard]] bool has_successor(Time now) const;
+
   /// Begins an election at once, if it may vote and is none that leads already: one that led a
   /// moment ago is the leader that the others know, and disturbs nobody.
   void campaign(Time now);
@@ -294,6 +297,7 @@ private:
   void finish_reads();
 
   // transfer.cpp
+  [[nodiscard]] bool answers(const Progress& peer, Time now) const noexcept;
   [[nodiscard]] std::string successor(Time now) const;
   [[nodiscard]] bool is_to_stand(std::string_view server, const Progress& peer) const noexcept;
   void advance_transfer(Time now);

@@ -4,6 +4,16 @@
 
 namespace switchyard::raft {
 
+bool Core::answers(const Progress& peer, Time now) const noexcept {
+  return peer.heard && peer.heartbeat_failures == 0 &&
+         now - peer.last_contact < settings_.heartbeat_timeout;
+}
+
+bool Core::has_successor(Time now) const {
+  const auto best = peers_.find(successor(now));
+  return best != peers_.end() && answers(best->second, now);
+}
+
 /// Of the voters that answer the one that has most; of equals the next by name, round and round, so
 /// that two which cannot lead do not pass it between them. Empty: there is no other voter.
 std::string Core::successor(Time now) const {
@@ -12,9 +22,7 @@ std::string Core::successor(Time now) const {
   for (const auto& [id, peer] : peers_) {
     const auto* member = configurations_.latest().find(id);
     if (member == nullptr || !member->voter()) continue;
-    const bool answers =
-        peer.heartbeat_failures == 0 && now - peer.last_contact < settings_.heartbeat_timeout;
-    const std::tuple rank{answers, peer.match, id > settings_.id};
+    const std::tuple rank{answers(peer, now), peer.match, id > settings_.id};
     if (best_rank && rank <= *best_rank) continue;
     best = id;
     best_rank = rank;

@@ -282,6 +282,7 @@ void Node::give_way() {
   const auto applies_nothing = !machine_error_.empty() || machine_left || machine_stands_still() ||
                                caller_stands_still() || disk_stands_still();
   if (!applies_nothing || leader_.role != Role::Leader || time < gives_way_after_) return;
+  if (!core_ || !core_->has_successor(time)) return; // or its one try would go to a dead one
   gives_way_after_ = time + kElections * settings_.core.election_timeout;
   static_cast<void>(loops_.post(kHome, [this] { leave([] {}); })); // which waits for no disk
 }

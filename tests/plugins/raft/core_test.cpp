@@ -253,7 +253,7 @@ protected:
       core.answered(send.id, raftwire::PreVoteAnswer{{}, pre->term, true}, {}, now);
     } else if (const auto* vote = std::get_if<raftwire::RequestVoteRequest>(&send.message)) {
       core.answered(send.id, raftwire::RequestVoteAnswer{{}, vote->term, true}, {}, now);
-    } else {
+    } else if (!only_vote) {
       const raftwire::AppendEntriesAnswer good{{}, core.term(), 0, true, false};
       core.answered(send.id, good, {}, now);
     }
@@ -268,6 +268,7 @@ protected:
   Core core = s2_of_three(sizes);
   Time now = kBegin;
   std::string gone;                 ///< answers nothing
+  bool only_vote = false;           ///< other answers are still on their way
   std::string asked;                ///< to lead
   std::set<std::string> heartbeats; ///< who was sent one
 };
@@ -280,8 +281,21 @@ TEST_F(RaftCoreTransfer, GoesToTheNextByName) {
 TEST_F(RaftCoreTransfer, PassesOneByThatDoesNotAnswer) {
   gone = "s3";
   turn(30);
+  EXPECT_TRUE(core.has_successor(now));
   transfer("");
   EXPECT_EQ(asked, "s1");
+}
+
+class RaftCoreJustElected : public RaftCoreTransfer {
+  void SetUp() override {
+    only_vote = true;
+    turn(1);
+    ASSERT_EQ(core.role(), Role::Leader);
+  }
+};
+
+TEST_F(RaftCoreJustElected, KnowsOfNoSuccessorYet) {
+  EXPECT_FALSE(core.has_successor(now));
 }
 
 TEST_F(RaftCoreTransfer, SendsItsTargetNoHeartbeatUntilItGivesUp) {
