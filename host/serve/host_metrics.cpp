@@ -41,6 +41,8 @@ std::string host_metrics(
   stuck.gauge.value = static_cast<double>(trouble.stuck_loops);
   prometheus::ClientMetric unwell;
   unwell.gauge.value = static_cast<double>(trouble.unwell_plugins);
+  prometheus::ClientMetric failed;
+  failed.gauge.value = static_cast<double>(trouble.failed_plugins);
   prometheus::ClientMetric retained;
   retained.gauge.value = static_cast<double>(trouble.retained_generations);
   prometheus::ClientMetric lost;
@@ -71,6 +73,7 @@ std::string host_metrics(
            std::move(listeners)),
        family("loops_stuck", "Loops without a turn for limits.control_timeout.", Gauge, {stuck}),
        family("plugins_unwell", "Plugins that are not well, or lost in a swap.", Gauge, {unwell}),
+       family("plugins_failed", "Plugins that are configured and do not serve.", Gauge, {failed}),
        family("generations_retained", "Generations whose code stays in memory.", Gauge, {retained}),
        family(
            "leaked_total",

@@ -13,6 +13,7 @@ namespace switchyard::host {
 struct Trouble {
   std::size_t stuck_loops;
   std::size_t unwell_plugins;
+  std::size_t failed_plugins;
   std::size_t retained_generations;
   std::uint64_t leaked_connections;
   std::uint64_t leaked_timers;

@@ -489,9 +489,13 @@ std::string Server::metrics() const {
     for (const auto& plugin : *some)
       retained += plugin->retained();
   }
+  const auto failed = std::ranges::count_if(plugins_->plugins(), [](const auto& plugin) {
+    return plugin->serving().state() == PluginState::Failed;
+  });
   const Trouble trouble{
       watch_.stuck().size(),
       count_unwell(*plugins_),
+      static_cast<std::size_t>(failed),
       retained,
       services_.leaked_connections,
       services_.leaked_timers,

@@ -481,6 +481,7 @@ class Counts(unittest.TestCase):
             'switchyard_host_leaked_total{kind="connection"}': 0,
             'switchyard_host_leaked_total{kind="timer"}': 0,
             "switchyard_host_plugins_unwell": 0,
+            "switchyard_host_plugins_failed": 0,
             "switchyard_host_log_lines_lost_total": 0,
             "switchyard_host_certificate_expiry_timestamp_seconds": unittest.mock.ANY,
         }

@@ -184,6 +184,7 @@ class Follows(Reload):
 
     def test_a_plugin_that_does_not_serve_is_named(self):
         server = self.start(host={"on_plugin_failure": "continue"}, plugins={"netrpc": {"library": directory / "later.so"}})
+        self.assertEqual(server.metrics()["switchyard_host_plugins_failed"], 1)
         install(version("netrpc"), "later.so")
         self.assertIn('"switchyard plugin swap netrpc" tries it again', command("reload", "--socket", server.socket))
 
