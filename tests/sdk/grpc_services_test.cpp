@@ -216,6 +216,16 @@ TEST_F(GrpcServiceTest, AnswersAtOnce) {
   EXPECT_THAT(fake.lines(), ElementsAre("unlucky"));
 }
 
+TEST_F(GrpcServiceTest, AlsoByAGenericLambda) {
+  GrpcMethods methods;
+  methods.unary<Number, Number>(
+      "Same", [](const auto&, const auto& n) { return GrpcResult<Number>{n}; });
+  const auto service = offer(std::move(methods));
+  Call call{"Same"};
+  call.begin("7");
+  EXPECT_THAT(call.finished, ElementsAre("0  7"));
+}
+
 TEST_F(GrpcServiceTest, AnswersLater) {
   std::optional<GrpcAnswer<Number>> held;
   GrpcMethods methods;

@@ -36,7 +36,7 @@ public:
   ///     likes
   template <GrpcMessage Request, GrpcMessage Reply, class Handler>
   GrpcMethods& unary(std::string name, Handler handler) {
-    if constexpr (std::invocable<Handler&, GrpcAnswer<Reply>, Request>) {
+    if constexpr (kAnswersLater<Handler, Request, Reply>) {
       return add(
           SY_GRPC_UNARY, std::move(name), Later<Request, Reply, Handler>{std::move(handler)});
     } else if constexpr (std::same_as<Result<Handler, Request>, Task<GrpcResult<Reply>>>) {
@@ -107,6 +107,13 @@ private:
         }};
     return *this;
   }
+
+  /// A generic lambda takes anything: what it returns tells.
+  template <class Handler, class Request, class Reply>
+  static constexpr bool
+      kAnswersLater = requires(Handler& handler, GrpcAnswer<Reply> answer, Request request) {
+    { handler(std::move(answer), std::move(request)) } -> std::same_as<void>;
+  };
 
   template <class Request, class Reply, class Handler>
   struct AtOnce {
