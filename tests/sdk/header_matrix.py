@@ -22,6 +22,8 @@ MISTAKES = [
     ("void start(int); void activate(int);", "activate is public and takes nothing"),
     ("protected: void stop();", "stop is public and takes nothing"),
     ("void serve_descriptor(std::uint32_t, const sy_descriptor&);", "a plugin that serves can drain and abort"),
+    ("void serve(std::uint32_t, switchyard::Connection&);", "a serve that takes a Connection& returns a sy_status"),
+    ("void serve(std::uint32_t, switchyard::Connection); void take_over(const switchyard::State&);", "the serve of an exclusive plugin takes"),
 ]
 PLUGIN = """#include <switchyard/plugin.hpp>
 struct Mine {{ Mine(switchyard::Host, std::string_view); {} }};

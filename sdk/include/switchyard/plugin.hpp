@@ -146,6 +146,12 @@ public:
     static_assert(
         !kTakesAndAnswers,
         "a serve that returns a sy_status takes a Connection&, to leave it there");
+    static_assert(
+        !kBorrows || kMayRefuse || kTakes, "a serve that takes a Connection& returns a sy_status");
+    static_assert(
+        !(kExclusive && kTakes),
+        "the serve of an exclusive plugin takes a Connection&, to refuse it with SY_CANCELLED "
+        "from the begin of quiesce on");
     sy_plugin plugin{};
     plugin.magic = SY_PLUGIN_MAGIC;
     plugin.struct_size = sizeof plugin;
@@ -171,7 +177,7 @@ public:
     if constexpr (requires(T & self) { self.query(std::string_view{}); }) {
       plugin.query = &Plugin::query;
     }
-    if constexpr (requires(T & self) { self.take_over(State{}); }) {
+    if constexpr (kExclusive) {
       plugin.quiesce = &Plugin::quiesce;
       plugin.take_over = &Plugin::take_over;
     }
@@ -188,6 +194,10 @@ private:
   static constexpr bool kMayRefuse = requires(T & self, Connection& connection) {
     { self.serve(0u, connection) } -> std::same_as<sy_status>;
   };
+  static constexpr bool kBorrows = requires(T & self, Connection& connection) {
+    self.serve(0u, connection);
+  };
+  static constexpr bool kExclusive = requires(T & self) { self.take_over(State{}); };
 
   static constexpr bool kTakesDescriptors = requires(T & self) {
     self.serve_descriptor(0u, sy_descriptor{});
