@@ -56,7 +56,10 @@ unsafe fn guarded(
         Err(panic) => (abi::INTERNAL, format!("a panic: {}", panics::describe(&*panic))),
     };
     let text = &mut (*error).text;
-    let size = failed.1.len().min(text.len() - 1);
+    let mut size = failed.1.len().min(text.len() - 1);
+    while !failed.1.is_char_boundary(size) {
+        size -= 1;
+    }
     text[..size].copy_from_slice(&failed.1.as_bytes()[..size]);
     text[size] = 0;
     (*error).code = failed.0;
