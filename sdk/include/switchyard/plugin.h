@@ -45,7 +45,8 @@ typedef struct sy_state {
 
 /* Order of calls: check_config (in a child process, nothing else is called there) ·
  * init → start → activate → { serve, health } … → drain → stop → destroy.
- * After a failed init: nothing. After a failed start or activate: stop → destroy.
+ * After a failed init: nothing. After a failed start or activate, in a trial, and in a swap that
+ * fails before it has clients: stop → destroy, without a drain.
  * An exclusive one may be asked to quiesce, and is then as after start; take_over can come in the
  * place of activate.
  * No exception may leave any of them. [control] calls come one by one, with a time limit. */
