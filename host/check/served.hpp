@@ -110,8 +110,8 @@ public:
   /// Waits, at most `limit`, until it has no connection open any more; how many are left.
   [[nodiscard]] std::uint64_t connections_left(std::chrono::milliseconds limit) const;
 
-  /// Waits until the plugin has been asked for its health, and at most `limit` until that is good.
-  /// The host's sentence when it is not.
+  /// Gives the server the time to ask the plugin for its health, and waits at most `limit` until
+  /// that is good. The host's sentence when it is not; an answer that is late counts as good.
   [[nodiscard]] std::string unwell(std::chrono::milliseconds limit) const;
 
   /// How many connections the plugin has not taken.

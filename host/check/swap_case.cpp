@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <future>
 #include <initializer_list>
 #include <optional>
 #include <poll.h>
@@ -194,6 +195,23 @@ void swap_providers(const PluginCheck& trial, const Examined& plugin, CaseResult
   end_and_judge(*served, plugin, when, result);
 }
 
+/// Swaps an exclusive plugin while a client asks again and again; its quiesce() may end one
+/// request.
+void swap_under_a_client(const Served& served, const Examined& plugin, CaseResult& result) {
+  std::size_t protocol = 0;
+  while (protocol < served.protocols() && !answers(served, plugin, protocol))
+    ++protocol;
+  auto swapped = std::async(std::launch::async, [&] { static_cast<void>(served.swap()); });
+  std::size_t lost = 0;
+  while (protocol < served.protocols() && swapped.wait_for(1ms) == std::future_status::timeout)
+    lost += answers(served, plugin, protocol) ? 0U : 1U;
+  if (lost <= 1) return;
+  result.notes.push_back(
+      std::to_string(lost) +
+      " clients that came during a hand-over got no answer: from the begin of quiesce() on, "
+      "return SY_CANCELLED from serve() and leave the connection alone, and the host holds it");
+}
+
 /// What no swap that succeeds asks of an exclusive plugin: to go on after its quiesce().
 void hand_back(const PluginCheck& trial, const Examined& plugin, CaseResult& result) {
   auto wanted = served_plugin(trial, plugin);
@@ -203,7 +221,7 @@ void hand_back(const PluginCheck& trial, const Examined& plugin, CaseResult& res
   auto across = one_of_each(*served, plugin, true);
   served->wait_for_accepted(across.size(), kAcceptLimit);
   const auto before = answering(*served, plugin);
-  static_cast<void>(served->swap());
+  swap_under_a_client(*served, plugin, result);
   const std::string when = "after a swap that had failed";
   if (judge_alive(*served, when, result)) return;
   // A swap that succeeds cuts them unseen. No finding: it may have said goodbye, and wait for that.

@@ -66,7 +66,7 @@ public:
           when_ + ", and " + std::to_string(kRecover.count()) +
           " s after all had gone, it was not well (" + said_by_host(unwell) +
           "), for which a server takes a new version back: let nothing that a peer does fail "
-          "health()");
+          "health(), and have what the plugin depends on running during the check");
     }
     if (!goes_on) {
       result_.find(with_errors(

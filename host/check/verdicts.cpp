@@ -107,6 +107,19 @@ void judge_left_to_process(const Served& served, CaseResult& result) {
       remedy(left.front()));
 }
 
+/// Its log goes with the server, and what a thread or a timer has thrown is nowhere else.
+void note_errors(const Served& served, CaseResult& result) {
+  const auto mark = "plugin." + std::string{kUnderTrial} + ": ";
+  for (const auto& error : served.errors()) {
+    const auto at = error.find(mark);
+    if (at == error.npos) continue;
+    auto note =
+        "its log has an error, on which an operator is to act: " + error.substr(at + mark.size());
+    if (std::ranges::find(result.notes, note) == result.notes.end())
+      result.notes.push_back(std::move(note));
+  }
+}
+
 /// Finds what has kept generations in memory; for a plugin in Rust whose runtime did it, a note.
 void judge_retained(const Served& served, const Examined& plugin, CaseResult& result) {
   auto reasons = served.retained();
@@ -188,6 +201,7 @@ void judge_end(
     result.find(
         when + ", " + failed +
         ": a server then cuts its connections; return SY_OK, and call done() when none is left");
+  if (result.verdict != Verdict::Found) note_errors(served, result);
 }
 
 void end_and_judge(

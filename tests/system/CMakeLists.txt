@@ -131,7 +131,7 @@ switchyard_faulty(faulty/manifest.json good reuses_memory keeps_a_line logs_its_
   adopts_and_fails misses_its_backend miscounts_on_a_byte traps_in_activate
   exits_in_stop fails_to_stop blocks_in_send imports_alarm fails_on_a_byte is_full drops_its_own drops_what_it_inherits fills_a_pool traps_in_destroy
   crashes_under_tls leaks_under_tls closes_zero closes_twice killed_by_a_setting closes_and_refuses closes_and_disclaims writes_off_its_loop
-  joins_in_drain falls_ill opens_late)
+  joins_in_drain falls_ill opens_late logs_an_error)
 file(READ faulty/manifest.json manifest)
 string(JSON user SET "${manifest}" requires "[{\"interface\": \"switchyard.netrpc.client/1\"}]")
 file(CONFIGURE OUTPUT ${faulty}/user.json CONTENT "${user}" @ONLY)
@@ -151,7 +151,7 @@ switchyard_faulty(${faulty}/greeting.json refuses_tls)
 string(JSON manifest SET "${manifest}" exclusive true)
 string(JSON manifest SET "${manifest}" state "{\"version\": 1}")
 file(CONFIGURE OUTPUT ${faulty}/exclusive.json CONTENT "${manifest}" @ONLY)
-switchyard_faulty(${faulty}/exclusive.json goes_on stays_closed serves_on)
+switchyard_faulty(${faulty}/exclusive.json goes_on stays_closed serves_on drops_in_quiesce)
 
 target_link_options(faulty_nodelete PRIVATE -Wl,-z,nodelete)
 

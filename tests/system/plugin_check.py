@@ -254,6 +254,14 @@ class BadPlugins(unittest.TestCase):
             _, report = check(FAULTY / f"faulty_{version}.so", "--quick", "--swaps", "1")
             self.assertEqual(str(report["cases"][-1]["notes"]).count("from before quiesce() was still open"), notes)
 
+    def test_so_are_clients_that_a_hand_over_drops(self):
+        _, report = check(FAULTY / "faulty_drops_in_quiesce.so", "--quick", "--swaps", "1")
+        self.assertIn("clients that came during a hand-over got no answer", str(report["cases"][-1]["notes"]))
+
+    def test_so_is_an_error_in_its_log(self):
+        code, report = check(FAULTY / "faulty_logs_an_error.so", "--quick", "--swaps", "1")
+        self.assertEqual((code, report["cases"][-1]["notes"]), (0, ["its log has an error, on which an operator is to act: the worker has died"]))
+
     def test_a_request_that_a_swap_cuts_is_noted(self):
         _, report = check(FAULTY / "faulty_drains_at_once.so", "--quick", "--swaps", "1")
         self.assertIn("had begun to come before a swap got no answer", str(report["cases"][-1]["notes"]))

@@ -21,7 +21,7 @@
 #include <switchyard_manifest.h>
 #include <unistd.h>
 
-#if defined(GOES_ON) || defined(STAYS_CLOSED) || defined(SERVES_ON)
+#if defined(GOES_ON) || defined(STAYS_CLOSED) || defined(SERVES_ON) || defined(DROPS_IN_QUIESCE)
 #define EXCLUSIVE
 #endif
 #if defined(CRASHES_UNDER_TLS) || defined(LEAKS_UNDER_TLS) || defined(REFUSES_TLS)
@@ -386,6 +386,7 @@ static sy_status serve(sy_instance* instance, uint32_t protocol, sy_connection* 
 #endif
   const sy_bytes answer = {"ok\n", 3};
   size_t written = 0;
+  __atomic_fetch_add(&instance->places, 1, __ATOMIC_RELAXED);
   if (!instance->closed) (void)connection->api->try_write(connection, &answer, 1, &written);
 #elif defined(DROPS_WHAT_IT_INHERITS) /* it does not read, which would be in the way of pass_on */
   struct guest** const known = &last[instance->loops->current(instance->host)];
@@ -494,6 +495,8 @@ static sy_status stop(sy_instance* instance, sy_error* error) {
     instance->host->log(instance->host, SY_LOG_WARN, (sy_string){&phrase, 1});
 #elif defined(LOGS_ITS_STOP) /* no fault */
   instance->host->log(instance->host, SY_LOG_INFO, (sy_string){"stop(): begun", 13});
+#elif defined(LOGS_AN_ERROR)
+  instance->host->log(instance->host, SY_LOG_ERROR, (sy_string){"the worker has died", 19});
 #elif defined(EXITS_IN_STOP)
   _Exit(0);
 #elif defined(KEEPS_A_TABLE)
@@ -521,6 +524,13 @@ static void destroy(sy_instance* instance) {
 static sy_status quiesce(sy_instance* instance, const sy_state_sink* sink, sy_error* error) {
   (void)sink, (void)error;
   instance->closed = 1;
+#if defined(DROPS_IN_QUIESCE) /* one that has had clients waits for four more, up to 5 s */
+  const int had = __atomic_load_n(&instance->places, __ATOMIC_RELAXED);
+  for (int look = 0; had > 1 && look < 500; ++look) {
+    if (__atomic_load_n(&instance->places, __ATOMIC_RELAXED) >= had + 4) break;
+    (void)poll(NULL, 0, 10);
+  }
+#endif
   return SY_OK;
 }
 
