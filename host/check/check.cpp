@@ -34,6 +34,13 @@ std::uint64_t since(Clock::time_point begun) {
 
 } // namespace
 
+std::vector<std::string> case_names() {
+  std::vector<std::string> names;
+  for (const auto& each : kCases)
+    names.emplace_back(each.name);
+  return names;
+}
+
 CheckReport
 check_plugin(const PluginCheck& trial, const std::function<void(const CaseResult&)>& told) {
   CheckReport report;
@@ -60,6 +67,9 @@ check_plugin(const PluginCheck& trial, const std::function<void(const CaseResult
     if (!comes_up) {
       result.verdict = Verdict::Skipped;
       result.did = "no host would get so far with it";
+    } else if (!trial.only.empty() && each.name != trial.only) {
+      result.verdict = Verdict::Skipped;
+      result.did = "--only " + trial.only;
     } else if (each.needs_protocol && plugin->manifest.protocols.empty()) {
       result.verdict = Verdict::Skipped;
       result.did = "it serves no protocol";

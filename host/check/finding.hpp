@@ -21,6 +21,7 @@ struct PluginCheck {
   std::uint32_t connections = 2'000; ///< well and badly behaved ones, in all
   std::uint64_t seed = 1;            ///< of what they say
   Isolation isolation = Isolation::None;
+  std::string only{};          ///< one of case_names(); empty: all of them
   PeerTls tls = PeerTls::None; ///< set by the case of that name, for those that it repeats
 };
 

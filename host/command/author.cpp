@@ -4,6 +4,8 @@
 #include "project.hpp"
 #include "report.hpp"
 
+#include <host/check/check.hpp>
+
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <CLI/CLI.hpp>
@@ -57,6 +59,9 @@ void add_check(CLI::App& parent, CheckOrder& wanted, std::function<ExitCode()>& 
       "--isolated",
       [&wanted] { wanted.isolation = Isolation::Process; },
       "In a process of its own, as isolation = \"process\" has it");
+  check->add_option("--only", wanted.only, "One case, to see soon whether its finding is mended")
+      ->type_name("CASE")
+      ->check(CLI::IsMember(case_names()));
   add_json(*check, wanted.output);
   check->footer("\nIt exits with 0 when it has passed, with 1 when there are findings.");
   check->callback(

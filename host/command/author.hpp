@@ -29,6 +29,7 @@ struct CheckOrder {
   std::uint32_t swaps = 0; ///< 0: 1000, or with `quick` 20
   std::uint64_t seed = 1;
   Isolation isolation = Isolation::None;
+  std::string only; ///< the name of a case; empty: all
   Output output = Output::Text;
 };
 

@@ -77,7 +77,8 @@ ExitCode check_and_tell(const CheckOrder& order) {
       .config = compact(order.config),
       .with = order.with,
       .seed = order.seed,
-      .isolation = order.isolation};
+      .isolation = order.isolation,
+      .only = order.only};
   for (auto& other : trial.with) {
     if (const auto at = other.find("={"); at != other.npos)
       other = other.substr(0, at + 1) + compact(other.substr(at + 1));
@@ -95,7 +96,9 @@ ExitCode check_and_tell(const CheckOrder& order) {
   if (!as_text) {
     print(to_json(order, result));
   } else if (findings == 0) {
-    print("\n" + order.file + ": no findings\n");
+    print(
+        "\n" + order.file + ": no findings" +
+        (order.only.empty() ? "" : " in the one case that was tried") + "\n");
   } else {
     print(
         "\n" + order.file + ": " + std::to_string(findings) +

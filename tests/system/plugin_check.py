@@ -162,6 +162,8 @@ class BadPlugins(unittest.TestCase):
     def test_hear_what_is_wrong(self):
         def checked(fault):
             options = {"leaves_memory": ["--swaps", "40"], "joins_in_drain": ["--swaps", "1"]}.get(fault, [])
+            if FAULTS[fault][0] == "swaps":  # the cases before it take long, and the good plugins have them
+                options += ["--only", "swaps"]
             return check(FAULTY / f"faulty_{fault}.so", "--quick", *options)
 
         with concurrent.futures.ThreadPoolExecutor(4) as several:  # they mostly wait
@@ -187,7 +189,7 @@ class BadPlugins(unittest.TestCase):
         file = FAULTY / "faulty_closes_twice.so"
         for options in [], ["--isolated"]:
             with self.subTest(options):
-                (finding,) = findings(check(file, "--quick", *options)[1])["connections"]
+                (finding,) = findings(check(file, "--quick", "--only", "connections", *options)[1])["connections"]
                 self.assertRegex(finding, r", descriptor 90[01] was closed when it was not open in a call of the plugin .*, during serve\(\): ")
                 self.assertEqual(function_at(file, finding), "serve")
 
@@ -230,7 +232,7 @@ class BadPlugins(unittest.TestCase):
         self.assertRegex(finding, r"the plugin's process ended: signal 4 .* during destroy\(\)")
 
     def test_memory_is_found_in_a_process_of_its_own_too(self):
-        _, report = check(FAULTY / "faulty_leaves_memory_each.so", "--quick", "--isolated")
+        _, report = check(FAULTY / "faulty_leaves_memory_each.so", "--quick", "--isolated", "--only", "connections")
         self.assertRegex(findings(report)["connections"][0], FAULTS["leaves_memory_each"][1])
 
     def test_what_cannot_be_isolated_hears_of_the_option(self):
@@ -238,7 +240,7 @@ class BadPlugins(unittest.TestCase):
         self.assertRegex(str(findings(report)), "in a process of its own: leave out --isolated")
 
     def test_an_import_of_what_is_forbidden_is_noted(self):
-        _, report = check(FAULTY / "faulty_imports_alarm.so", "--quick")
+        _, report = check(FAULTY / "faulty_imports_alarm.so", "--only", "life")
         note = "it imports alarm, which a plugin must not use: its signal ends the server: use a timer of the loops"
         self.assertIn(note, report["cases"][0]["notes"])
 
@@ -251,19 +253,19 @@ class BadPlugins(unittest.TestCase):
 
     def test_a_connection_that_outlasts_quiesce_is_noted(self):
         for version, notes in ("serves_on", 1), ("goes_on", 0):
-            _, report = check(FAULTY / f"faulty_{version}.so", "--quick", "--swaps", "1")
+            _, report = check(FAULTY / f"faulty_{version}.so", "--only", "swaps", "--swaps", "1")
             self.assertEqual(str(report["cases"][-1]["notes"]).count("from before quiesce() was still open"), notes)
 
     def test_so_are_clients_that_a_hand_over_drops(self):
-        _, report = check(FAULTY / "faulty_drops_in_quiesce.so", "--quick", "--swaps", "1")
+        _, report = check(FAULTY / "faulty_drops_in_quiesce.so", "--only", "swaps", "--swaps", "1")
         self.assertIn("clients that came during a hand-over got no answer", str(report["cases"][-1]["notes"]))
 
     def test_so_is_an_error_in_its_log(self):
-        code, report = check(FAULTY / "faulty_logs_an_error.so", "--quick", "--swaps", "1")
+        code, report = check(FAULTY / "faulty_logs_an_error.so", "--only", "swaps", "--swaps", "1")
         self.assertEqual((code, report["cases"][-1]["notes"]), (0, ["its log has an error, on which an operator is to act: the worker has died"]))
 
     def test_a_request_that_a_swap_cuts_is_noted(self):
-        _, report = check(FAULTY / "faulty_drains_at_once.so", "--quick", "--swaps", "1")
+        _, report = check(FAULTY / "faulty_drains_at_once.so", "--only", "swaps", "--swaps", "1")
         self.assertIn("had begun to come before a swap got no answer", str(report["cases"][-1]["notes"]))
 
     def test_a_misspelled_key_of_the_manifest(self):
@@ -274,6 +276,10 @@ class BadPlugins(unittest.TestCase):
             found = findings(check(file, "--quick")[1])
         self.assertEqual(list(found), ["file"])
         self.assertRegex(found["file"][0], r"^its manifest has protocols\[0\]\.tga, which a host passes over")
+
+    def test_one_case_alone(self):
+        code, report = check(FAULTY / "faulty_crashes_on_a_byte.so", "--only", "life")
+        self.assertEqual((code, [case["name"] for case in report["cases"] if case["verdict"] != "skipped"]), (0, ["file", "life"]))
 
     def test_a_file_that_is_none(self):
         code, report = check("/no/such/plugin.so")
@@ -291,7 +297,7 @@ class BadPlugins(unittest.TestCase):
         self.assertRegex(findings(report)["configurations"][0], r"^with .*: the trial process of .* was killed in check_config\(\)")
 
     def test_wrong_usage(self):
-        for words in ([], ["--config", "[]", "x.so"], ["--swaps", "0", "x.so"]):
+        for words in ([], ["--config", "[]", "x.so"], ["--swaps", "0", "x.so"], ["--only", "swap", "x.so"]):
             done = subprocess.run([server.BINARY, "plugin", "check", *words], capture_output=True, timeout=LIMIT)
             self.assertEqual(done.returncode, 2, words)
 
