@@ -268,23 +268,23 @@ class Swap(unittest.TestCase):
             node.server.wait_for_line("swap rolled back .*it has not taken a snapshot")
             until(lambda: node.exchange("apply set k w").startswith("ok"), "the one before goes on")
 
+    def remove_state_machine(self, node):
+        node.hang_up()
+        tables = node.server.file.read_text().split("\n\n")
+        node.server.file.write_text("\n\n".join(table for table in tables if "raft_kv" not in table))
+        self.assertRegex(command("reload", "--socket", node.server.socket), "raft_kv +removed")
+
     def test_a_leader_without_a_state_machine_gives_way(self):
         with self.cluster() as cluster:
             leader = cluster.leader()
-            leader.hang_up()
-            tables = leader.server.file.read_text().split("\n\n")
-            leader.server.file.write_text("\n\n".join(table for table in tables if "raft_kv" not in table))
-            self.assertRegex(command("reload", "--socket", leader.server.socket), "raft_kv +removed")
+            self.remove_state_machine(leader)
             until(lambda: any(node.leads() for node in cluster.alive(leader)), "another one leads")
 
     def test_so_does_one_that_has_never_had_one(self):
         with self.cluster() as cluster:
             leader = cluster.leader()
             bare = cluster.alive(leader)[0]
-            bare.hang_up()
-            tables = bare.server.file.read_text().split("\n\n")
-            bare.server.file.write_text("\n\n".join(table for table in tables if "raft_kv" not in table))
-            command("reload", "--socket", bare.server.socket)
+            self.remove_state_machine(bare)
             self.swap(bare, "raft", self.version("raft"))  # which knows of none
             term = lambda: json.loads(command("cluster", "peers", "--json", "--socket", bare.server.socket))["term"]
             before = term()
