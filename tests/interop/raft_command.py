@@ -157,7 +157,9 @@ class ClusterCommand(unittest.TestCase):
             leader = cluster.leader()
             dead, live = (node for node in cluster.nodes if node is not leader)
             dead.kill()
-            until(lambda: re.search(f"{dead.name} .* silent: ", self.on(leader, "peers")), "it is missed")
+            until(lambda: re.search(f"{dead.name} .* silent: .*refused", self.on(leader, "peers")), "nobody listens there")
+            with Server(listeners=[{"name": "server", "address": dead.listens}]):  # back, but without raft
+                until(lambda: re.search(f"{dead.name} .* silent: it closes the connection", self.on(leader, "peers")), "the reason is today's")
             self.assertIn("is a member already and does not follow", self.on(leader, "add", dead.name, dead.address, expected=1))
             self.assertIn(f"who is missing: {dead.name}", self.on(leader, "remove", live.name, "--yes", expected=1))
             until(lambda: re.search(f"{live.name} .* follower", self.on(leader, "peers")), "the other one follows")

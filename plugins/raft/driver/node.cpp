@@ -262,7 +262,7 @@ void Node::answered(const std::vector<Outcoming>& answers) {
   turn([&](Core& core, Time time, Effects&) {
     for (const auto& one : answers) {
       if (one.closed) {
-        core.closed(one.send, time);
+        core.closed(one.send, time, one.error);
       } else if (one.failed) {
         core.failed(one.send, time, one.error);
       } else {
