@@ -73,6 +73,7 @@ check_plugin(const PluginCheck& trial, const std::function<void(const CaseResult
     } else if (each.needs_protocol && plugin->manifest.protocols.empty()) {
       result.verdict = Verdict::Skipped;
       result.did = "it serves no protocol";
+      if (!trial.only.empty()) result.find("nothing has been tried: give --only another case");
     } else if (each.run == &speak_tls && !sound_in_clear) {
       result.verdict = Verdict::Skipped;
       result.did = "it would find the same again";

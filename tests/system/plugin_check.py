@@ -280,6 +280,8 @@ class BadPlugins(unittest.TestCase):
     def test_one_case_alone(self):
         code, report = check(FAULTY / "faulty_crashes_on_a_byte.so", "--only", "life")
         self.assertEqual((code, [case["name"] for case in report["cases"] if case["verdict"] != "skipped"]), (0, ["file", "life"]))
+        code, report = check(server.PLUGINS / "catalog.so", "--only", "tls")  # it has no protocol
+        self.assertEqual((code, list(findings(report))), (1, ["tls"]))
 
     def test_a_file_that_is_none(self):
         code, report = check("/no/such/plugin.so")
