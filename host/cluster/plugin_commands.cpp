@@ -4,6 +4,8 @@
 
 #include <host/cluster/plugin_commands.hpp>
 #include <host/crash/boundary.hpp>
+#include <host/plugin/control_call.hpp>
+#include <host/plugin/control_thread.hpp>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
@@ -82,31 +84,66 @@ std::map<std::uintptr_t, Waiting>& Waiting::all = *new std::map<std::uintptr_t, 
 
 } // namespace
 
-ControlReply PluginCommands::answer(std::string_view command, const json::object& request) const {
+/// Shared with the thread that makes it, which may be given up.
+struct PluginCommands::Call {
+  Lease<sy_commands> plugin;
+  std::string word;
+  std::string request;
+  sy_status status = SY_OK;
+
+  void make(void* waiting) {
+    status = call_plugin(
+        "carry_out()",
+        word.c_str(),
+        plugin->carry_out,
+        plugin.provider(),
+        to_c(std::string_view{request}),
+        &Waiting::done,
+        waiting);
+  }
+};
+
+ControlReply PluginCommands::answer(
+    std::string_view command, const json::object& request, std::chrono::milliseconds limit) {
   const std::string word{command.substr(0, command.find('.'))};
   auto* const handle = interfaces_.open(this, "switchyard", "switchyard." + word + ".commands/1");
   const std::unique_ptr<sy_interface, decltype(&Interfaces::close)> closed{
       handle, &Interfaces::close};
-  const Lease<sy_commands> plugin{interfaces_table(), handle};
-  if (!plugin) {
+  const auto call =
+      std::make_shared<Call>(Call{{interfaces_table(), handle}, word, json::serialize(request)});
+  if (!call->plugin) {
     return failure(
         "no plugin of this server carries out '" + std::string{command} + "': enable [plugin." +
         word + "] in the configuration; if it is there, \"switchyard plugin why " + word +
         "\" says more");
   }
+  if (hangs(call->plugin.provider()))
+    return failure("the plugin is still in carry_out() of an earlier command: wait, or swap it");
+
   const ControlReply reply;
   auto* const waiting = Waiting::begin({reply, post_});
-  const auto text = json::serialize(request);
-  const auto status = call_plugin(
-      "carry_out()",
-      word.c_str(),
-      plugin->carry_out,
-      plugin.provider(),
-      to_c(std::string_view{text}),
-      &Waiting::done,
-      waiting);
-  if (status != SY_OK && Waiting::end(waiting)) return failure("the plugin takes no such request");
-  return reply;
+  const auto unless_answered = [&](const std::string& why) {
+    return Waiting::end(waiting) ? ControlReply{failure(why)} : reply;
+  };
+  // One of its own: no step of a swap waits behind it, and no thread_local of the plugin's stays.
+  ControlThread thread;
+  if (!thread.begin(limit, [call, waiting] { call->make(waiting); }))
+    return unless_answered("the system gives no thread for the command (TasksMax, ulimit -u)");
+  if (!thread.settle()) {
+    given_up_.emplace_back(call);
+    return unless_answered(
+        "the plugin has not returned from carry_out() within " + duration_text(limit) +
+        " (limits.control_timeout); the command may still take effect");
+  }
+  return call->status == SY_OK ? reply : unless_answered("the plugin takes no such request");
+}
+
+bool PluginCommands::hangs(const void* provider) {
+  std::erase_if(given_up_, [](const auto& call) { return call.expired(); });
+  return std::ranges::any_of(given_up_, [provider](const auto& each) {
+    const auto call = each.lock();
+    return call && call->plugin.provider() == provider;
+  });
 }
 
 } // namespace switchyard::host

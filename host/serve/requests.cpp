@@ -97,7 +97,7 @@ ControlReply Requests::answer(const json::object& request) const {
   if (command.find('.') != std::string::npos && !command.starts_with("plugin.")) {
     auto passed_on = request;
     passed_on.erase(key_of_config(request));
-    return plugins.answer(command, passed_on);
+    return plugins.answer(command, passed_on, server.config().limits.control_timeout);
   }
   return failure("this server does not know the command '" + command + "'");
 }

@@ -25,7 +25,7 @@ struct Requests {
   Reloads& reloads;
   const SwapRecords& records;
   Cluster& cluster;
-  const PluginCommands& plugins;
+  PluginCommands& plugins;
 
   /// `request` has no mistake_in() it.
   [[nodiscard]] ControlReply answer(const boost::json::object& request) const;

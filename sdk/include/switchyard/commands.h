@@ -17,8 +17,8 @@ typedef struct sy_commands {
 
   /* Carries out `request`, a JSON object with "command". `done` as its type says: before the
    * provider has stopped, and if it can within the 30 s that an operator waits. SY_INVALID: not
-   * such an object, and then no answer comes. It must not block: the server's main thread calls it,
-   * without a limit, and nobody can ask the server anything meanwhile. [any thread] */
+   * such an object, and then no answer comes. It must not block: the server's main thread waits for
+   * it, and gives it up after limits.control_timeout. [any thread] */
   sy_status (*carry_out)(void* provider, sy_string request, sy_control_done done, void* context);
 } sy_commands;
 
