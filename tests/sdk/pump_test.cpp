@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 #include <tests/peer/fake_host.hpp>
 #include <tests/peer/socket_pair.hpp>
 
@@ -44,6 +45,11 @@ protected:
 
   void wait_for_end() { done.get_future().wait(); }
 
+  /// How sy_pump_start() has a library tell a half-close from a break.
+  [[nodiscard]] bool library_can_write() const {
+    return ::send(library.get(), "", 0, MSG_NOSIGNAL) == 0;
+  }
+
   FakeHost host;
   Socket wire;
   Socket library;
@@ -73,6 +79,7 @@ TEST_F(PumpTest, PassesAHalfCloseOnAndGoesOn) {
   wire.send("question");
   wire.finish();
   EXPECT_EQ(library.receive_all(), "question");
+  EXPECT_TRUE(library_can_write());
   host.settle();
   host.advance(9 * kSecond);
   library.send("first");
@@ -151,6 +158,23 @@ TEST_F(PumpTest, EndsWhenThePeerSendsToALibraryThatHasClosed) {
   EXPECT_THAT(host.closed(2), Each(SY_CLOSE_FINISHED));
 }
 
+TEST_F(PumpTest, EndsWhenTheLibraryGivesUpAPeerThatDoesNotRead) {
+  while (library.fill('x') != 0)
+    host.settle();
+  const auto wait = [&] {
+    for (int times = 0; times < 2; ++times) {
+      host.advance(10 * kSecond);
+      host.settle();
+    }
+  };
+  wait();
+  EXPECT_EQ(host.connections, 2); // how long that may last is the library's to say
+  library.close();
+  wait();
+  ASSERT_EQ(host.connections, 0);
+  EXPECT_THAT(host.closed(2), Each(SY_CLOSE_TIMED_OUT));
+}
+
 TEST_F(PumpTest, EndsWithThePeer) {
   library.send("unread");
   EXPECT_EQ(wire.receive(1), "u");
@@ -158,6 +182,7 @@ TEST_F(PumpTest, EndsWithThePeer) {
   wait_for_end();
   EXPECT_THAT(host.closed(2), Each(SY_CLOSE_PEER_GONE));
   EXPECT_EQ(library.receive_all(), "");
+  EXPECT_FALSE(library_can_write());
 }
 
 TEST_F(PumpTest, HoldsLittleOfWhatIsNotRead) {

@@ -76,7 +76,8 @@ typedef struct sy_connection_api {
 
   /* Writes what fits now; `transferred` may be less than the slices hold. SY_AGAIN: none fits. The
    * next try_write or write begins with the bytes that were left, unchanged (TLS may have begun to
-   * send them). At most SY_SLICES_MAX slices. */
+   * send them). At most SY_SLICES_MAX slices. In clear, a write of no bytes says SY_CLOSED as any
+   * other would. */
   sy_status (*try_write)(
       sy_connection* connection, const sy_bytes* slices, size_t count, size_t* transferred);
 

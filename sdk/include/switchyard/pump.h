@@ -33,7 +33,7 @@ struct sy_pump {
   sy_pump_flow inward;  /* wire to inner */
   const sy_host* host;
   const sy_loops* loops;
-  sy_timer* timer; /* runs once one direction has ended */
+  sy_timer* timer; /* runs once one direction has ended, and while the wire takes nothing */
   uint64_t linger;
   sy_callback done;
   void* context;
@@ -60,21 +60,38 @@ static inline void sy_pump_finish(sy_pump* pump, sy_close_reason reason) {
   done(context);
 }
 
-static inline void sy_pump_tick(void* context) {
+static inline void sy_pump_tick(void* context);
+
+static inline sy_status sy_pump_tick_after(sy_pump* pump, uint64_t time) {
   const uint64_t longest = UINT64_MAX / 4; /* so that a time can be added to it */
+  const uint64_t due = pump->loops->now(pump->host) + (time < longest ? time : longest);
+  pump->moved = 0;
+  return pump->loops->start_timer(pump->host, due, &sy_pump_tick, pump, &pump->timer);
+}
+
+/* While the wire takes nothing the inner connection is not read, and its end would not be heard. */
+static inline void sy_pump_watch(sy_pump* pump) {
+  const uint64_t shortest = UINT64_C(1000000000);
+  if (pump->timer == NULL && pump->outward.rest != NULL)
+    (void)sy_pump_tick_after(pump, pump->linger > shortest ? pump->linger : shortest);
+}
+
+static inline int sy_pump_half_closed(const sy_pump* pump) {
+  sy_connection* const inner = pump->inward.to;
+  const sy_bytes nothing = {"", 0};
+  size_t sent = 0;
+  return pump->inward.ended || pump->outward.ended ||
+         inner->api->try_write(inner, &nothing, 1, &sent) == SY_CLOSED;
+}
+
+static inline void sy_pump_tick(void* context) {
   sy_pump* const pump = (sy_pump*)context;
   pump->timer = NULL;
-  if (!pump->moved) {
+  if (!sy_pump_half_closed(pump)) {
+    sy_pump_watch(pump);
+  } else if (!pump->moved) {
     sy_pump_finish(pump, SY_CLOSE_TIMED_OUT);
-    return;
-  }
-  pump->moved = 0;
-  if (pump->loops->start_timer(
-          pump->host,
-          pump->loops->now(pump->host) + (pump->linger < longest ? pump->linger : longest),
-          &sy_pump_tick,
-          pump,
-          &pump->timer) != SY_OK) {
+  } else if (sy_pump_tick_after(pump, pump->linger) != SY_OK) {
     sy_pump_finish(pump, SY_CLOSE_INTERNAL);
   }
 }
@@ -170,7 +187,10 @@ static inline int sy_pump_write(sy_pump_flow* flow, const char* bytes, size_t si
     slice.data = flow->rest;
     slice.size = size - sent;
     status = flow->to->api->write(flow->to, &slice, 1, &sy_pump_written, flow);
-    if (status == SY_OK) return 0;
+    if (status == SY_OK) {
+      sy_pump_watch(flow->pump);
+      return 0;
+    }
   }
   sy_pump_fail(flow, flow->to, status);
   return 0;
@@ -200,8 +220,12 @@ static inline void sy_pump_read(sy_pump_flow* flow) {
 
 /* Begins to copy in both directions; takes both connections, of one loop, also when it fails. A
  * half-close of one side is passed on to the other. The pump ends when both sides have finished,
- * when `wire` fails, or when after a half-close nothing has moved for `linger` nanoseconds; then it
- * closes both and calls `done` once. Not from inside this call. [loop] */
+ * when `wire` fails, or when nothing has moved for `linger` nanoseconds after a half-close or the
+ * library's close; then it closes both and calls `done` once. Not from inside this call.
+ *
+ * The library reads an end also when the wire has broken. Where that must not pass for the end of a
+ * request, it asks send(descriptor, "", 0, MSG_NOSIGNAL) before its own half-close: that fails
+ * unless the peer has only half-closed. [loop] */
 static inline sy_status sy_pump_start(
     const sy_host* host,
     sy_connection* wire,
