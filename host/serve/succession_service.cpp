@@ -44,7 +44,8 @@ sy_status pass_on(const sy_host* host, sy_connection* given, sy_bytes state) {
   if (!heir) return SY_NOT_FOUND;
   if (connection.busy()) return SY_BUSY;
   auto& taker = heir->generation.services();
-  auto place = take_place(taker);
+  // Not yet in `taken`: a swap would weigh the heir's failures against offers that it has refused.
+  PluginPlace place{taker.own_opened() ? &taker : nullptr};
   if (!place) return SY_NOT_FOUND;
 
   // The name of a protocol lives as long as the generation that has the connection.
@@ -60,13 +61,13 @@ sy_status pass_on(const sy_host* host, sy_connection* given, sy_bytes state) {
       heir->protocol,
       given,
       state);
-  if (status == SY_OK) return SY_OK;
-  if (connection.plugin() != &taker) {
-    tell_breach(taker, Breach::RefusedButTaken, "inherit()");
-    return SY_OK;
+  if (status != SY_OK && connection.plugin() == &taker) {
+    place = connection.change_place(std::move(place_before), name_before);
+    return status;
   }
-  place = connection.change_place(std::move(place_before), name_before);
-  return status;
+  if (status != SY_OK) tell_breach(taker, Breach::RefusedButTaken, "inherit()");
+  taker.taken.fetch_add(1, std::memory_order_relaxed);
+  return SY_OK;
 }
 
 } // namespace

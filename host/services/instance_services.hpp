@@ -56,7 +56,7 @@ struct InstanceServices {
   /// connection_closed() exactly once, whoever ends the connection. Any thread.
   [[nodiscard]] bool connection_opened() noexcept;
 
-  /// The same for one that no client has made, but the host or the plugin: it is not in `taken`.
+  /// The same, but not counted in `taken`: the host or the plugin has made it, or it is on offer.
   [[nodiscard]] bool own_opened() noexcept;
 
   void connection_closed() noexcept { ended(connections); }

@@ -79,6 +79,9 @@ target_compile_definitions(swapped_turns_bad PRIVATE UNWELL_AFTER=3)
 
 switchyard_versions(lingerer lingerer lingerer/manifest.json raft netrpc)
 
+# Its drain lasts as long as it has an heir.
+switchyard_versions(offerer offerer offerer/manifest.json refusing)
+
 # A plugin that registers with netrpc, and one that holds what a second instance cannot: a fault a version.
 switchyard_add_plugin(answerer
   SOURCES answerer/answerer.c MANIFEST answerer/manifest.json LINK switchyard_warnings)

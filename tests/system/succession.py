@@ -120,6 +120,19 @@ class Succession(unittest.TestCase):
         self.assertEqual(wire.read_to_end(connection), b"")
         wire.ping(self.dial(), opening=bytes([wire.RPC]))
 
+    def test_what_an_heir_refuses_does_not_count_as_served(self):
+        file, listener = VERSIONS / "offerer_refusing.so", {"name": "offerer", "address": "127.0.0.1:0", "protocol": "offerer"}
+        self.serve(host={"loops": 1}, swap={"window": "600s", "health_interval": "50ms"}, listeners=[listener], plugins={"offerer": {"library": file}})
+        self.dial()
+        self.assertTrue(settles(lambda: self.server.status()["plugins"][0]["connections"] == 1))
+        for version in b"23":  # the second swap ends the first one's window: from then on that connection is offered
+            other = self.server.file.with_name(f"{version}.so")
+            other.write_bytes(file.read_bytes() + bytes([version]))
+            self.operate("plugin", "swap", "offerer", other)
+        for _ in range(12):
+            self.dial()
+        self.server.wait_for_line(r"generation 3 .*failed \d+ of its 1\d connections")
+
 
 if __name__ == "__main__":
     unittest.main()
