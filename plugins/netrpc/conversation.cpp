@@ -198,7 +198,10 @@ void Conversation::answer(std::uint64_t seq, std::string_view method, const Answ
 void Conversation::take_answer(
     std::uint64_t seq, std::string_view method, Verdict verdict, std::vector<std::byte> content) {
   owner_.work(-static_cast<std::ptrdiff_t>(call_->size()));
-  if (content.size() > kSmallAnswer && !owner_.holds_answers()) verdict = Verdict::Drop;
+  if (content.size() > kSmallAnswer && !owner_.holds_answers()) {
+    ++loop_.count.dropped;
+    verdict = Verdict::Drop;
+  }
   if (verdict == Verdict::Reply && !content.empty()) {
     call_ = nullptr;
     send_header(seq, method);

@@ -13,6 +13,7 @@ struct Metrics {
   explicit Metrics(const Host& host)
       : requests{host, "requests_total", "Requests answered or dropped"},
         errors{host, "errors_total", "Requests answered with an error text"},
+        dropped{host, "dropped_total", "Answers dropped as their connection held too many"},
         sessions{host, "sessions", "Connections from clients"},
         streams{host, "streams", "Conversations with clients"},
         client_calls{host, "client_calls_total", "Calls of other servers"},
@@ -20,6 +21,7 @@ struct Metrics {
 
   Counter requests;
   Counter errors;
+  Counter dropped;
   Gauge sessions;
   Gauge streams;
   Counter client_calls;
@@ -36,6 +38,7 @@ public:
   void publish() noexcept {
     add(metrics_.requests, requests);
     add(metrics_.errors, errors);
+    add(metrics_.dropped, dropped);
     add(metrics_.sessions, sessions);
     add(metrics_.streams, streams);
     add(metrics_.client_calls, client_calls);
@@ -44,6 +47,7 @@ public:
 
   std::int32_t requests = 0;
   std::int32_t errors = 0;
+  std::int32_t dropped = 0;
   std::int32_t sessions = 0;
   std::int32_t streams = 0;
   std::int32_t client_calls = 0;

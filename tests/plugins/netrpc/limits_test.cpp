@@ -208,6 +208,24 @@ TEST_F(NetrpcConfigured, HoldsNoMoreOfAllUnfinishedRequestsTogether) {
   EXPECT_THAT(host.closed(1), Each(SY_CLOSE_LIMIT));
 }
 
+TEST_F(NetrpcConfigured, DropsAndCountsAnAnswerBeyondAllThatItHolds) {
+  bring_up(R"({"max_body_bytes": 100000})");
+  Endpoint endpoint;
+  offer("KVS.List", endpoint);
+  YamuxPeer client{open(kMulti)};
+  client.miserly = true;
+  const auto first = client.open(request(1, "KVS.List"));
+  const auto early = endpoint.take();
+  const auto second = client.open(request(1, "KVS.List"));
+  const auto late = endpoint.take();
+  reply(early, filler(17 << 20));
+  EXPECT_EQ(client.receive(first, yamux::kWindow).size(), yamux::kWindow);
+  reply(late, filler(8192));
+  EXPECT_EQ(client.receive_all(second), "");
+  host.settle();
+  EXPECT_EQ(host.metric("dropped_total"), 1);
+}
+
 TEST_F(NetrpcConfigured, ResetsStreamsAboveTheConfiguredNumber) {
   bring_up(R"({"max_streams": 2})");
   YamuxPeer client{open(kMulti)};
