@@ -73,7 +73,7 @@ json::object describe_generation(const Instance& generation) {
       object["failed_calls"] = calls.failed;
     }
   }
-  if (generation.state() == PluginState::Draining) {
+  if (generation.state() == PluginState::Draining || generation.state() == PluginState::Quiesced) {
     const auto left = ends_first(generation, generation.services().shared.interfaces);
     object["ends_first"] = json::array(left.begin(), left.end());
   }

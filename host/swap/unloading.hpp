@@ -15,7 +15,7 @@ struct Unloading {
   std::vector<std::string> ends_first; ///< what it has now and cannot leave before: "2 connections"
 };
 
-/// Unloading::ends_first of one that has_clients().
+/// Unloading::ends_first of one that has_clients(), or has quiesced.
 [[nodiscard]] std::vector<std::string>
 ends_first(const Instance& generation, const Interfaces& interfaces);
 
