@@ -35,10 +35,6 @@ constexpr std::chrono::seconds kCloseLimit{9};
 // version that was replaced, whose code would have to stay. The command may still be committed.
 constexpr std::chrono::seconds kOwnLimit{4};
 
-// How long those who wait for something new are answered while nobody serves: the next version
-// answers the others, and swap.pause is not used up by them.
-constexpr std::chrono::milliseconds kAnsweredInHandOver{300};
-
 // How often calls that wait for another version, or for a leader to catch up, are looked after.
 constexpr std::chrono::milliseconds kLookInterval{10};
 
@@ -183,14 +179,12 @@ void Server::let_go() {
   peers_.stop();
   observers_.lead(false);
   leads_ = false;
-  const auto until = Workers::Clock::now() + kAnsweredInHandOver;
-  queries_.cancel_all(until);
   std::shared_ptr<Machine> machine;
   {
     const std::lock_guard lock{mutex_};
     machine.swap(machine_);
   }
-  queries_.cancel_all(until);                // who has come between the two
+  queries_.leave_all();
   if (!closing_) coordinate_updates_.pass(); // they have been answered: for the next version
   coordinate_updates_.stop();
   if (!machine) return;
@@ -240,7 +234,8 @@ void Server::close() {
   workers_.end();
   // A command that another version has taken over is answered once that has applied it.
   const bool answered = outstanding_.wait(until - Workers::Clock::now());
-  router_.cancel_all(); // what raft has not taken is held
+  router_.cancel_all();       // what raft has not taken is held
+  queries_.cancel_all(until); // who has come meanwhile
   let_go();
   if (answered) return;
   throw Failure{SY_TIMED_OUT, "raft has not answered commands that it was given before"};

@@ -184,6 +184,14 @@ class Catalog(Clustered):
         command("plugin", "swap", "catalog", "--socket", member.server.socket)
         self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
 
+    def test_nor_from_the_answer_to_a_query_that_it_ends(self):
+        member = self.with_an_endless_read({"invokes": True, "waits": True})
+        until(lambda: member.server.metrics()["switchyard_catalog_blocking_queries"] == 1, "it waits")
+        command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        member.server.wait_for_line("plugin.reader: answered")
+        self.assertRegex(command("plugin", "why", "catalog", "--socket", member.server.socket), "quiesced, still has 1 call")
+        self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
+
     def test_a_swap_is_refused_for_a_read_that_hangs(self):
         member = self.with_an_endless_read({"hangs": True})
         until(member.serves, "a leader")

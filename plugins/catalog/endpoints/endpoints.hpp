@@ -233,7 +233,7 @@ private:
   Queries::Evaluate
   evaluate(std::shared_ptr<const Request> shared, Reading<Request, Reply> reading) {
     return [this, shared = std::move(shared), reading](
-               const Reader& state,
+               WhileOpen& state,
                Interest& interest,
                std::uint64_t above,
                std::vector<std::byte>& out) {
@@ -246,6 +246,7 @@ private:
       } else {
         reading.answer(state, request, interest, reply);
       }
+      state.let_go();
       if (!reading.once) reply.index = std::max<std::uint64_t>(reply.index, 1);
       if (reply.index <= above && above != 0) return reply.index;
       server_.leadership().describe(reply);

@@ -1,5 +1,4 @@
 #include <plugins/catalog/query/queries.hpp>
-#include <plugins/catalog/store/while_open.hpp>
 
 #include <algorithm>
 #include <atomic>
@@ -83,17 +82,17 @@ void Queries::run(const QueryPointer& query, bool last) {
       last = last || watches_.replacements() != query->replacements; // its index may be lower then
       auto state = state_();
       if (!state) return leave(*query);
+      const auto read_at = state->index();
+      WhileOpen reader{std::move(state), stays};
       Interest interest;
       std::vector<std::byte> body;
-      const auto index =
-          query->evaluate(WhileOpen{state, stays}, interest, last ? 0 : query->above, body);
+      const auto index = query->evaluate(reader, interest, last ? 0 : query->above, body);
       if (last || index > query->above) {
-        state.reset(); // a caller in this process that hangs in its answer would keep it open
         query->call->reply(body);
         return finish(*query);
       }
       const auto changed = [this, query] { workers_.post([this, query] { run(query, false); }); };
-      if (query->lookout.wait(watches_, std::move(interest), state->index(), changed)) return;
+      if (query->lookout.wait(watches_, std::move(interest), read_at, changed)) return;
     }
   } catch (const std::exception& error) {
     if (!stays()) return leave(*query); // it was given up
@@ -158,6 +157,16 @@ void Queries::cancel_all(Workers::Clock::time_point until) {
     if (Workers::Clock::now() < until) {
       run(query, true);
     } else if (const std::lock_guard lock{query->mutex}; !query->done) {
+      leave(*query);
+    }
+  }
+}
+
+void Queries::leave_all() {
+  for (const auto& query : waiting()) {
+    if (const std::unique_lock lock{query->mutex, std::try_to_lock}; !lock) {
+      workers_.post([this, query] { run(query, true); }); // who has it may let it wait again
+    } else if (!query->done) {
       leave(*query);
     }
   }

@@ -5,7 +5,7 @@
 #include <plugins/catalog/metrics.hpp>
 #include <plugins/catalog/query/call.hpp>
 #include <plugins/catalog/query/watches.hpp>
-#include <plugins/catalog/store/store.hpp>
+#include <plugins/catalog/store/while_open.hpp>
 #include <proto/consul/groups.hpp>
 
 #include <cstdint>
@@ -27,9 +27,9 @@ public:
   using Hold = std::function<void(CallPointer, bool blocks)>;
 
   /// Makes the answer at one state: says what it was made of in `interest`, returns its index, and
-  /// appends it to `out` if that is above `above`. Throws Refusal.
+  /// appends it to `out` if that is above `above`, after it has let go of `state`. Throws Refusal.
   using Evaluate = std::function<std::uint64_t(
-      const Reader& state, Interest& interest, std::uint64_t above, std::vector<std::byte>& out)>;
+      WhileOpen& state, Interest& interest, std::uint64_t above, std::vector<std::byte>& out)>;
 
   /// All outlive this.
   Queries(State state, Hold hold, Watches& watches, Workers& workers, const Metrics& metrics)
@@ -55,6 +55,10 @@ public:
 
   /// As cancel, of every one; those that are left at `until`, or still being read, go to Hold.
   void cancel_all(Workers::Clock::time_point until);
+
+  /// Once there is no state: every one goes to Hold, unless its answer is being written. Waits for
+  /// none, and answers none.
+  void leave_all();
 
 private:
   struct Query;

@@ -1,6 +1,7 @@
 // Logs when its read has begun, and how it has ended. With the key `observes` in its config it
 // reads as an observer; with `hangs` it asks for nothing, and so cannot be given up; with
-// `invokes` it reads through net/rpc, and does not return from being told the answer.
+// `invokes` it reads through net/rpc, and does not return from being told the answer; with
+// `waits` besides, that is a blocking query.
 #include <switchyard/catalog/state.hpp>
 #include <switchyard/netrpc/invoker.hpp>
 #include <switchyard/plugin.hpp>
@@ -18,7 +19,10 @@ using namespace switchyard;
 class EndlessReader {
 public:
   EndlessReader(Host host, std::string_view config)
-      : host_{host}, catalog_{host}, hangs_{config.find("hangs") != config.npos} {
+      : host_{host},
+        catalog_{host},
+        hangs_{config.find("hangs") != config.npos},
+        waits_{config.find("waits") != config.npos} {
     if (config.find("invokes") != config.npos) netrpc_.emplace(host_);
     if (config.find("observes") != config.npos) observer_.emplace(host_, "reader", "nodes", *this);
   }
@@ -50,25 +54,28 @@ private:
 
   /// Asks until the catalog has an answer that is no error.
   void invoke() const {
-    constexpr std::string_view kRequest = "\x81\xa3Key\xa0"; // {"Key": ""}
+    constexpr std::string_view kNow = "\x81\xa3Key\xa0"; // {"Key": ""}
+    constexpr std::string_view kLater = "\x82\xa3Key\xa0\xadMinQueryIndex\xcd\xff\xff";
+    const auto request = std::as_bytes(std::span{waits_ ? kLater : kNow});
+    if (waits_) host_.log(SY_LOG_INFO, "reads");
     while (!stops_) {
       const auto told = std::make_shared<std::promise<void>>();
       const auto answered = told->get_future();
       const auto done = [this, told](const NetrpcOutcome& outcome) {
         if (outcome.status == SY_OK && outcome.error.empty()) {
-          host_.log(SY_LOG_INFO, "reads");
+          host_.log(SY_LOG_INFO, waits_ ? "answered" : "reads");
           stops_.wait(false);
         }
         told->set_value();
       };
-      if (netrpc_->invoke("KVS.List", std::as_bytes(std::span{kRequest}), done) == SY_OK)
-        answered.wait();
+      if (netrpc_->invoke("KVS.List", request, done) == SY_OK) answered.wait();
     }
   }
 
   const Host host_;
   const CatalogState catalog_;
   const bool hangs_;
+  const bool waits_;
   std::atomic<bool> stops_ = false;
   std::optional<NetrpcInvoker> netrpc_;
   Thread thread_;

@@ -352,5 +352,18 @@ TEST(WhileOpen, GivesLongReadsOfEitherKindUp) {
   EXPECT_THROW(keys_below(scanned, "none"), Failure) << "a reader may have missed the first";
 }
 
+TEST(WhileOpen, LooksSoonerBetweenLargeRecords) {
+  TemporaryStore store;
+  store.apply(1, [](Transaction& transaction) {
+    for (const auto* key : {"k1", "k2", "k3", "k4"})
+      transaction.put(key, std::string(512 * 1024, 'v'));
+  });
+  const auto closed = [] { return false; };
+  EXPECT_THROW(keys_below(WhileOpen{store->snapshot(), closed}, "k"), Failure);
+  const WhileOpen asked{store->snapshot(), closed};
+  std::string record;
+  EXPECT_THROW(for (int times = 0; times < 4; ++times) asked.get("k1", record), Failure);
+}
+
 } // namespace
 } // namespace switchyard::catalog
