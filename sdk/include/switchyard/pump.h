@@ -220,8 +220,9 @@ static inline void sy_pump_read(sy_pump_flow* flow) {
 
 /* Begins to copy in both directions; takes both connections, of one loop, also when it fails. A
  * half-close of one side is passed on to the other. The pump ends when both sides have finished,
- * when `wire` fails, or when nothing has moved for `linger` nanoseconds after a half-close or the
- * library's close; then it closes both and calls `done` once. Not from inside this call.
+ * when `wire` fails, or when nothing has moved for `linger` nanoseconds after a half-close, or for
+ * so long by the time that it finds the library's end closed; then it closes both and calls `done`
+ * once. Not from inside this call.
  *
  * The library reads an end also when the wire has broken. Where that must not pass for the end of a
  * request, it asks send(descriptor, "", 0, MSG_NOSIGNAL) before its own half-close: that fails

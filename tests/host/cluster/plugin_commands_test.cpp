@@ -96,7 +96,7 @@ TEST(PluginCommands, GiveUpOneThatBlocksAndGoOnWithTheNextGeneration) {
   const sy_commands sound{sizeof(sy_commands), 0, &carry_out};
   std::latch released{1};
   Conduct next{1, SY_OK, {}};
-  Interfaces interfaces;
+  static auto& interfaces = *new Interfaces; // the thread that is given up may outlive this test
   PluginCommands commands{interfaces, &at_once};
   const auto heard = [&](std::chrono::milliseconds limit) {
     return boost::json::serialize(ask(commands, limit).at(0));
