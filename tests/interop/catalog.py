@@ -184,13 +184,28 @@ class Catalog(Clustered):
         command("plugin", "swap", "catalog", "--socket", member.server.socket)
         self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
 
-    def test_nor_from_the_answer_to_a_query_that_it_ends(self):
+    def with_a_query_whose_caller_will_hang(self):
         member = self.with_an_endless_read({"invokes": True, "waits": True})
         until(lambda: member.server.metrics()["switchyard_catalog_blocking_queries"] == 1, "it waits")
+        return member
+
+    def test_nor_from_the_answer_to_a_query_that_it_ends(self):
+        member = self.with_a_query_whose_caller_will_hang()
         command("plugin", "swap", "catalog", "--socket", member.server.socket)
         member.server.wait_for_line("plugin.reader: answered")
-        self.assertRegex(command("plugin", "why", "catalog", "--socket", member.server.socket), "quiesced, still has 1 call")
+        self.assertRegex(command("plugin", "why", "catalog", "--socket", member.server.socket), r"quiesced, still has \d+ call")
         self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
+
+    def test_nor_does_a_blocked_query_wait_for_the_caller_of_another(self):
+        member = self.with_a_query_whose_caller_will_hang()
+        for number in range(65):
+            self.ask(member, "KVS.Apply", {"Op": "set", "DirEnt": {"Key": str(number)}})
+        member.server.wait_for_line("plugin.reader: answered")
+        with concurrent.futures.ThreadPoolExecutor(1) as beside:
+            watch = beside.submit(self.ask, member, "KVS.Get", {"Key": "7", "MinQueryIndex": 1 << 40})
+            until(lambda: member.server.metrics()["switchyard_catalog_blocking_queries"] == 2, "it waits too")
+            command("plugin", "swap", "catalog", "--socket", member.server.socket)
+        self.assertEqual(len(watch.result()["Entries"]), 1)
 
     def test_a_swap_is_refused_for_a_read_that_hangs(self):
         member = self.with_an_endless_read({"hangs": True})

@@ -22,6 +22,7 @@ struct Counted {
 void HeldCalls::hold() {
   const std::lock_guard lock{mutex_};
   waits_ = true;
+  passed_queries_ = 0;
 }
 
 void HeldCalls::pass_on() {
@@ -31,6 +32,7 @@ void HeldCalls::pass_on() {
     const std::lock_guard lock{mutex_};
     calls.swap(calls_);
     queries.swap(queries_);
+    passed_queries_ += queries.size();
   }
   for (const auto& call : calls)
     pass(call, call->body());
@@ -52,7 +54,7 @@ void HeldCalls::take(CallPointer call, bool blocks) {
   const std::lock_guard lock{mutex_};
   if (!waits_) return;
   if (blocks) return queries_.push_back(std::move(call));
-  if (calls_.size() < kCallsMax) calls_.push_back(std::move(call));
+  if (calls_.size() < kCallsMax + passed_queries_) calls_.push_back(std::move(call));
 }
 
 void HeldCalls::pass(const CallPointer& call, std::span<const std::byte> body) {

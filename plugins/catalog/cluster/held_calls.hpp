@@ -51,6 +51,7 @@ private:
   bool waits_ = false;
   std::vector<CallPointer> calls_;
   std::vector<CallPointer> queries_;
+  std::size_t passed_queries_ = 0; ///< since hold(); one that comes back does so as a call
 };
 
 } // namespace switchyard::catalog

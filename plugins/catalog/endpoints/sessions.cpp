@@ -108,7 +108,7 @@ void renew(
     server.session_timers().restart(session->id, session->ttl);
     reply.sessions.emplace().push_back(*std::move(session));
   }
-  state.reset(); // as in Queries::run()
+  state.reset(); // a caller in this process that hangs in its answer would keep it open
   reply_structure(*call, reply);
 }
 

@@ -165,11 +165,20 @@ void Queries::cancel_all(Workers::Clock::time_point until) {
 void Queries::leave_all() {
   for (const auto& query : waiting()) {
     if (const std::unique_lock lock{query->mutex, std::try_to_lock}; !lock) {
-      workers_.post([this, query] { run(query, true); }); // who has it may let it wait again
+      end_when_free(query); // who has it may let it wait again
     } else if (!query->done) {
       leave(*query);
     }
   }
+}
+
+/// No worker waits for it: another may have it for long, and held calls need one to be passed on.
+void Queries::end_when_free(const QueryPointer& query) {
+  constexpr std::chrono::milliseconds kAgain{10};
+  workers_.at(Workers::Clock::now() + kAgain, [this, query] {
+    const bool free = std::unique_lock{query->mutex, std::try_to_lock}.owns_lock();
+    free ? run(query, true) : end_when_free(query);
+  });
 }
 
 } // namespace switchyard::catalog

@@ -66,6 +66,7 @@ private:
 
   [[nodiscard]] std::vector<QueryPointer> waiting();
   void run(const QueryPointer& query, bool last);
+  void end_when_free(const QueryPointer& query);
   void leave(Query& query);
   void finish(Query& query);
   static std::chrono::nanoseconds limit_of(const consul::QueryOptions& options);

@@ -54,8 +54,8 @@ private:
 
   /// Asks until the catalog has an answer that is no error.
   void invoke() const {
-    constexpr std::string_view kNow = "\x81\xa3Key\xa0"; // {"Key": ""}
-    constexpr std::string_view kLater = "\x82\xa3Key\xa0\xadMinQueryIndex\xcd\xff\xff";
+    constexpr std::string_view kNow = "\x81\xa3Key\xa0";                        // {"Key": ""}
+    constexpr std::string_view kLater = "\x82\xa3Key\xa0\xadMinQueryIndex\x40"; // above 64
     const auto request = std::as_bytes(std::span{waits_ ? kLater : kNow});
     if (waits_) host_.log(SY_LOG_INFO, "reads");
     while (!stops_) {
