@@ -167,6 +167,7 @@ void Server::open() {
     throw;
   }
   held_calls_.end();
+  workers_.post([this] { held_calls_.pass_on(); }); // not within the limit of take_over()
 }
 
 void Server::let_go() {
@@ -216,8 +217,9 @@ void Server::look_for_successor(Workers::Clock::time_point until) {
       held_calls_.pass_on();
       return look_for_successor(Workers::Clock::now() + config_.rpc_hold_timeout);
     }
-    if (Workers::Clock::now() >= until) return held_calls_.end();
-    look_for_successor(until);
+    if (Workers::Clock::now() < until) return look_for_successor(until);
+    held_calls_.end();
+    held_calls_.pass_on();
   });
 }
 

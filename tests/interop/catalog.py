@@ -135,11 +135,11 @@ class Catalog(Clustered):
                 ended = member.server.wait_for_line(r"plugin.lingerer: (unloaded generation=1|retained.*)")
                 self.assertIn("a callback from a provider", ended[1])
 
-    def with_an_endless_read(self, config=(), **settings):
+    def with_an_endless_read(self, config=(), swap=(), **settings):
         (member,) = self.cluster(1, **settings)
         member.kill()
         member.plugins["reader"] = {"library": "catalog_reader.so", "config": dict(config)}
-        member.start()
+        member.start(**dict(swap))
         member.server.wait_for_line("plugin.reader: reads")
         return member
 
@@ -184,8 +184,8 @@ class Catalog(Clustered):
         command("plugin", "swap", "catalog", "--socket", member.server.socket)
         self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
 
-    def with_a_query_whose_caller_will_hang(self):
-        member = self.with_an_endless_read({"invokes": True, "waits": True})
+    def with_a_query_whose_caller_will_hang(self, **settings):
+        member = self.with_an_endless_read({"invokes": True, "waits": True}, **settings)
         until(lambda: member.server.metrics()["switchyard_catalog_blocking_queries"] == 1, "it waits")
         return member
 
@@ -196,13 +196,20 @@ class Catalog(Clustered):
         self.assertRegex(command("plugin", "why", "catalog", "--socket", member.server.socket), r"quiesced, still has \d+ call")
         self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
 
+    def test_nor_does_a_swap_that_is_undone(self):
+        member = self.with_a_query_whose_caller_will_hang(swap={"pause": "1ms"})
+        refusal = command("plugin", "swap", "catalog", "--socket", member.server.socket, expected=1)
+        self.assertNotIn("cannot go on", refusal)
+        member.server.wait_for_line("plugin.reader: answered")
+        self.assertIn("Index", self.ask(member, "KVS.List", {"Key": ""}))
+
     def test_nor_does_a_blocked_query_wait_for_the_caller_of_another(self):
         member = self.with_a_query_whose_caller_will_hang()
         for number in range(65):
-            self.ask(member, "KVS.Apply", {"Op": "set", "DirEnt": {"Key": str(number)}})
+            self.ask(member, "KVS.Apply", {"Op": "set", "DirEnt": {"Key": "k", "Flags": number}})
         member.server.wait_for_line("plugin.reader: answered")
         with concurrent.futures.ThreadPoolExecutor(1) as beside:
-            watch = beside.submit(self.ask, member, "KVS.Get", {"Key": "7", "MinQueryIndex": 1 << 40})
+            watch = beside.submit(self.ask, member, "KVS.Get", {"Key": "k", "MinQueryIndex": 1 << 40})
             until(lambda: member.server.metrics()["switchyard_catalog_blocking_queries"] == 2, "it waits too")
             command("plugin", "swap", "catalog", "--socket", member.server.socket)
         self.assertEqual(len(watch.result()["Entries"]), 1)

@@ -43,11 +43,8 @@ void HeldCalls::pass_on() {
 }
 
 void HeldCalls::end() {
-  {
-    const std::lock_guard lock{mutex_};
-    waits_ = false;
-  }
-  pass_on();
+  const std::lock_guard lock{mutex_};
+  waits_ = false;
 }
 
 void HeldCalls::take(CallPointer call, bool blocks) {

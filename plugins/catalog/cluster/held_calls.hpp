@@ -24,10 +24,10 @@ public:
   void hold();
 
   /// Makes those anew that wait. One that comes back, as this version is still the one that is
-  /// called, waits again.
+  /// called, waits again. Takes as long as the short reads among them, and their callers.
   void pass_on();
 
-  /// Calls wait no more.
+  /// No more calls wait. Those that do are left for pass_on().
   void end();
 
   /// Takes a call that finds no state here. It fails, unless calls wait. A query that `blocks` is

@@ -54,8 +54,11 @@ private:
 
   /// Asks until the catalog has an answer that is no error.
   void invoke() const {
-    constexpr std::string_view kNow = "\x81\xa3Key\xa0";                        // {"Key": ""}
-    constexpr std::string_view kLater = "\x82\xa3Key\xa0\xadMinQueryIndex\x40"; // above 64
+    constexpr std::string_view kNow = "\x81\xa3Key\xa0"; // {"Key": ""}
+    // {"Key": "k", "AllowStale": true, "MinQueryIndex": 64}
+    constexpr std::string_view kLater = "\x83\xa3Key\xa1k\xaa"
+                                        "AllowStale\xc3\xadMinQueryIndex\x40";
+    const auto* const method = waits_ ? "KVS.Get" : "KVS.List";
     const auto request = std::as_bytes(std::span{waits_ ? kLater : kNow});
     if (waits_) host_.log(SY_LOG_INFO, "reads");
     while (!stops_) {
@@ -68,7 +71,7 @@ private:
         }
         told->set_value();
       };
-      if (netrpc_->invoke("KVS.List", request, done) == SY_OK) answered.wait();
+      if (netrpc_->invoke(method, request, done) == SY_OK) answered.wait();
     }
   }
 
