@@ -183,10 +183,15 @@ void Core::failed(SendId id, Time now, std::string_view why) {
 
 /// So hashicorp/raft 1.1.2 takes a pre-vote. One that has named itself is believed at the second
 /// time in a row. To mistake another for it is to do without its pre-vote until it is next heard.
-void Core::closed(SendId id, Time now, std::string_view why) {
+void Core::closed(SendId id, Time now) {
   const auto at = outstanding_.find(id);
   BOOST_ASSERT(at != outstanding_.end());
-  if (!std::holds_alternative<PreVoteRequest>(at->second.message)) return failed(id, now, why);
+  if (!std::holds_alternative<PreVoteRequest>(at->second.message)) {
+    // Else the reason of before would stand, as that nobody listened.
+    const auto peer = peers_.find(at->second.server);
+    const bool silent = peer != peers_.end() && peer->second.heartbeat_failures > 0;
+    return failed(id, now, silent ? "it closes the connection without an answer: see its log" : "");
+  }
   const auto known = knows_pre_vote_.try_emplace(at->second.server, false).first;
   if (!known->second) return answered(id, {}, raftwire::kUnexpectedCommand, now);
   knows_pre_vote_.erase(known);

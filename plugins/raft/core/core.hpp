@@ -71,7 +71,7 @@ public:
   void failed(SendId send, Time now, std::string_view why = {});
 
   /// failed(), where the peer has closed a connection on which the request had been written.
-  void closed(SendId send, Time now, std::string_view why = {});
+  void closed(SendId send, Time now);
 
   /// failed() for all that has no answer yet.
   void failed_all(Time now);

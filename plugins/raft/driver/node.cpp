@@ -262,7 +262,7 @@ void Node::answered(const std::vector<Outcoming>& answers) {
   turn([&](Core& core, Time time, Effects&) {
     for (const auto& one : answers) {
       if (one.closed) {
-        core.closed(one.send, time, one.error);
+        core.closed(one.send, time);
       } else if (one.failed) {
         core.failed(one.send, time, one.error);
       } else {

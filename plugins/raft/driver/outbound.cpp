@@ -68,9 +68,6 @@ void Outbound::advance(Time now) {
 }
 
 void Outbound::fail(sy_close_reason reason, std::string_view why) {
-  // Else the reason of before would stand, as that nobody listened.
-  if (reason == SY_CLOSE_PEER_GONE && !answered_)
-    why = "it closes the connection without an answer: see its log";
   ++generation_;
   if (connection_) connection_.close(reason);
   writing_ = waiting_ = false;
