@@ -22,6 +22,10 @@ PluginPlace take_place(InstanceServices& services) noexcept {
   return PluginPlace{services.connection_opened() ? &services : nullptr};
 }
 
+PluginPlace take_place_on_offer(InstanceServices& services) noexcept {
+  return PluginPlace{services.own_opened() ? &services : nullptr};
+}
+
 PluginPlace take_own_place(InstanceServices& services) noexcept {
   if (!services.own_opened()) return {};
   services.own_connections.fetch_add(1, std::memory_order_relaxed);

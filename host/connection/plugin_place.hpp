@@ -29,6 +29,10 @@ void count_error(InstanceServices& services, std::uint64_t connection) noexcept;
 /// A place with the plugin behind `services`; empty once that drains.
 [[nodiscard]] PluginPlace take_place(InstanceServices& services) noexcept;
 
+/// The same for a connection that the plugin may still refuse to inherit. It is not counted among
+/// those that it has taken, against which a swap weighs its failures.
+[[nodiscard]] PluginPlace take_place_on_offer(InstanceServices& services) noexcept;
+
 /// The same for a connection that is no client's: it is_trial(), or the plugin has dialled or
 /// adopted it. A swap does not judge by these.
 [[nodiscard]] PluginPlace take_own_place(InstanceServices& services) noexcept;

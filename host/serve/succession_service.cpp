@@ -44,8 +44,7 @@ sy_status pass_on(const sy_host* host, sy_connection* given, sy_bytes state) {
   if (!heir) return SY_NOT_FOUND;
   if (connection.busy()) return SY_BUSY;
   auto& taker = heir->generation.services();
-  // Not yet in `taken`: a swap would weigh the heir's failures against offers that it has refused.
-  PluginPlace place{taker.own_opened() ? &taker : nullptr};
+  auto place = take_place_on_offer(taker);
   if (!place) return SY_NOT_FOUND;
 
   // The name of a protocol lives as long as the generation that has the connection.
