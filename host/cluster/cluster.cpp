@@ -185,7 +185,8 @@ ControlReply bootstrap(const Cluster::Post& post, const Raft& raft, const json::
 } // namespace
 
 Cluster::Cluster(Interfaces& interfaces, Post post)
-    : post_{std::move(post)}, raft_{interfaces.open(this, "switchyard", SY_RAFT_CONSENSUS)} {}
+    : post_{std::move(post)},
+      raft_{interfaces.open(this, "a cluster command", SY_RAFT_CONSENSUS)} {}
 
 Cluster::~Cluster() {
   Interfaces::close(raft_);

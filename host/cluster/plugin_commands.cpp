@@ -106,7 +106,8 @@ struct PluginCommands::Call {
 ControlReply PluginCommands::answer(
     std::string_view command, const json::object& request, std::chrono::milliseconds limit) {
   const std::string word{command.substr(0, command.find('.'))};
-  auto* const handle = interfaces_.open(this, "switchyard", "switchyard." + word + ".commands/1");
+  auto* const handle = interfaces_.open(
+      this, "the command " + std::string{command}, "switchyard." + word + ".commands/1");
   const std::unique_ptr<sy_interface, decltype(&Interfaces::close)> closed{
       handle, &Interfaces::close};
   const auto call =

@@ -146,7 +146,7 @@ std::optional<std::string> InstanceInterfaces::withdraw() {
   const auto deadline = Interfaces::Clock::now() + call_.limit;
   for (const auto& [id, table, minor] : given_) {
     const auto users = owner_.shared.interfaces.revoke(id, plugin_.instance(), deadline);
-    if (!users.empty()) return "plugin " + users.front() + " does not let go of " + id;
+    if (!users.empty()) return users.front() + " does not let go of " + id;
   }
   if (!owner_.shared.journal.registrations_of(&owner_).empty()) { // it may have had no drain
     unbind_lasting();

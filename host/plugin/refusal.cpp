@@ -190,9 +190,7 @@ constexpr std::array kSentences{
         SameInstance,
         "gives the same instance as the one that provides {} now, and so the two cannot be told "
         "apart: init() has to allocate it"},
-    Sentence{
-        LeaseHeld,
-        "{} cannot pass to it: plugin {} still calls the generation before the last one"},
+    Sentence{LeaseHeld, "{} cannot pass to it: {} still calls the generation before the last one"},
 
     Sentence{
         TagReserved,

@@ -248,7 +248,8 @@ const sy_interfaces& interfaces_table() noexcept {
             if (usable != SY_OK) return usable;
             const auto wanted = services.min_minors.find(id);
             const auto minor = wanted == services.min_minors.end() ? 0 : wanted->second;
-            *handle = services.shared.interfaces.open(&services, services.plugin, id, minor);
+            const auto consumer = "plugin " + services.plugin;
+            *handle = services.shared.interfaces.open(&services, consumer, id, minor);
             return usable;
           },
       .close = Interfaces::close,

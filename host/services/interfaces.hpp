@@ -59,8 +59,8 @@ public:
   [[nodiscard]] bool hold(const void* owner, std::string_view id, Clock::time_point deadline);
   void release_hold(const void* owner, std::string_view id);
 
-  /// A handle for `owner`, which is whatever identifies an instance; `consumer` is its name. A
-  /// provider below `min_minor` is as none to it.
+  /// A handle for `owner`, which is whatever identifies an instance; `consumer` is its name in a
+  /// sentence, as "plugin catalog". A provider below `min_minor` is as none to it.
   [[nodiscard]] sy_interface* open(
       const void* owner,
       std::string_view consumer,

@@ -46,7 +46,7 @@ std::vector<std::string> ends_first(const Instance& generation, const Interfaces
   count(list, services.threads.unjoined(), "thread");
   for (const auto& provided : generation.manifest()->provides) {
     for (const auto& consumer : interfaces.leased_by(provided.interface, generation.handle()))
-      list.push_back("a lease of plugin " + consumer + " on " + provided.interface);
+      list.push_back("a lease of " + consumer + " on " + provided.interface);
   }
   return list;
 }

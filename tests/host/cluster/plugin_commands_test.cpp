@@ -108,7 +108,9 @@ TEST(PluginCommands, GiveUpOneThatBlocksAndGoOnWithTheNextGeneration) {
 
   EXPECT_TRUE(interfaces.publish(kId, &sound, &next, {}).empty());
   EXPECT_EQ(heard(1min), R"({"answer":1})");
-  EXPECT_THAT(interfaces.leased_by(kId, &released), testing::ElementsAre("switchyard"));
+  EXPECT_THAT(
+      interfaces.leased_by(kId, &released),
+      testing::ElementsAre(testing::StartsWith("the command ")));
 
   released.count_down();
   EXPECT_TRUE(interfaces.revoke(kId, &released, std::chrono::steady_clock::now() + 1min).empty());
