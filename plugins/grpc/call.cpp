@@ -232,13 +232,22 @@ void Call::cut_if_stuck() noexcept {
   looks_ = stuck ? looks_ + 1 : 0;
   if (looks_ < kLooksMax) return;
   if (looks_ > kLooksMax) return end_connection();
-  grpc_call_cancel_with_status(
-      incoming_.call(), GRPC_STATUS_UNAVAILABLE, "the client takes, or sends, nothing", nullptr);
+  cut_for("the client takes, or sends, nothing");
 }
 
 void Call::cut() noexcept {
-  grpc_call_cancel_with_status(
-      incoming_.call(), GRPC_STATUS_UNAVAILABLE, "the service is leaving", nullptr);
+  cut_for("the service is leaving");
+}
+
+void Call::cut_for(const char* why) noexcept {
+  logged_at_boundary(environment_.host, [&] {
+    if (holds_ == 0 || (facts_ & kCancelled) != 0) return; // its client has had the end
+    environment_.host.log(
+        SY_LOG_WARN,
+        "call cut method=" + std::string{method()} +
+            " remote=" + environment_.peers.find(incoming_.peer())->remote + " why=\"" + why + '"');
+  });
+  grpc_call_cancel_with_status(incoming_.call(), GRPC_STATUS_UNAVAILABLE, why, nullptr);
 }
 
 std::chrono::nanoseconds Call::holds_a_thread(std::chrono::nanoseconds now) noexcept {

@@ -137,6 +137,7 @@ private:
   [[nodiscard]] bool has_broken_off(bool ok) noexcept;
   [[nodiscard]] std::size_t receive_limit() const noexcept;
   [[nodiscard]] bool inflate_within(Message& message, std::size_t limit);
+  void cut_for(const char* why) noexcept;
   void end_connection() const noexcept;
   void run(std::span<const grpc_op> operations, Completion& completion);
   void fail(grpc_status_code code, const char* text);

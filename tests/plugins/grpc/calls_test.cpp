@@ -522,6 +522,24 @@ TEST_F(GrpcCalls, CutsTheCallsOfAServiceWhoseTimeIsUp) {
   service.ended(1);
 }
 
+TEST_F(GrpcCalls, CutsAndNamesACallWhoseClientTakesNothingWhileItsServiceLeaves) {
+  Http2Peer peer{open()};
+  peer.call(1, kBidi, false);
+  auto* const call = service.take().call;
+  const std::string beyond_the_window(100'000, 'x');
+  Operation sending;
+  ASSERT_EQ(call->api->send(call, bytes(beyond_the_window), &Operation::sent, &sending), SY_OK);
+  for (int look = 0; look < 4; ++look) {
+    EXPECT_THAT(host.lines(), testing::Not(Contains(testing::HasSubstr("call cut"))));
+    services().registrar.end_soon(instance, journal.find("test.Service"), SY_END_ALL);
+  }
+  static_cast<void>(sending.wait());
+  EXPECT_THAT(host.lines(), Contains(testing::HasSubstr("call cut method=" + std::string{kBidi})));
+  EXPECT_THAT(peer.find(http2::FrameType::RstStream), testing::Ne(std::nullopt));
+  finish(call, SY_GRPC_OK);
+  service.ended(1);
+}
+
 TEST_F(GrpcCalls, TellsOfADeadline) {
   Client::Context context;
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds{2});
