@@ -68,6 +68,11 @@ bool Call::run(std::string_view method, sy_bytes body) {
   return false;
 }
 
+void Call::remember(std::span<const std::byte> request) {
+  constexpr std::size_t kRequestMax = 4096; // of all streams, far less than a connection may hold
+  if (repeatable_ && request.size() <= kRequestMax) request_.assign(request.begin(), request.end());
+}
+
 void Call::cancel() {
   if (needs_no_cancel_.exchange(true)) return;
   endpoint_.cancel(this);

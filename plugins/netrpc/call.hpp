@@ -59,6 +59,12 @@ public:
   /// gone. Otherwise it stays until it is answered, `method` being remembered. [loop]
   bool run(std::string_view method, sy_bytes body);
 
+  /// Keeps `request`, header and body, of a call that stays, if that may be made again. [loop]
+  void remember(std::span<const std::byte> request);
+
+  /// What was remembered; empty if nothing was. [loop]
+  [[nodiscard]] std::span<const std::byte> request() const noexcept { return request_; }
+
   /// Tells the endpoint, once, that the answer is wanted soon, unless it has given it. [loop]
   void cancel();
 
@@ -99,7 +105,9 @@ private:
   std::atomic<bool> needs_no_cancel_ = false; ///< it has had one, or is answered
   std::atomic<bool> answered_ = false;
   std::atomic<bool> awaited_ = true;
+  const bool repeatable_ = endpoint_.repeatable();
   std::size_t size_ = 0;
+  std::vector<std::byte> request_;
   std::shared_ptr<Orphans> orphans_;
 
   // Set by whoever answers, read on the loop after the detour.

@@ -44,7 +44,7 @@ Conversation::Outgoing::Outgoing(Conversation& conversation)
 
 Conversation::~Conversation() {
   if (call_ != nullptr) {
-    owner_.work(-static_cast<std::ptrdiff_t>(call_->size()));
+    owner_.work(-work());
     call_->orphan(owner_.orphans());
   }
   release_incoming();
@@ -129,11 +129,11 @@ std::size_t Conversation::serve(std::span<const std::byte> bytes) {
       break;
     }
     if (!*header) break;
-    const auto body = rest.subspan((*header)->size);
-    const auto size = body_size(**header, body);
+    const auto size = body_size(**header, rest.subspan((*header)->size));
     if (!size) break;
-    dispatch(**header, body.first(*size));
-    served += (*header)->size + *size;
+    const auto request = rest.first((*header)->size + *size);
+    dispatch(**header, request);
+    served += request.size();
   }
   return served;
 }
@@ -163,9 +163,10 @@ Conversation::body_size(const RequestHeader& header, std::span<const std::byte> 
   return std::nullopt;
 }
 
-void Conversation::dispatch(const RequestHeader& header, std::span<const std::byte> body) {
-  ++loop_.count.requests;
-  if (std::exchange(asked_, true) && draining_) return reject(header, kElsewhere);
+void Conversation::dispatch(const RequestHeader& header, std::span<const std::byte> request) {
+  const bool repeated = expected_ != 0;
+  if (!repeated) ++loop_.count.requests;
+  if (std::exchange(asked_, true) && draining_ && !repeated) return reject(header, kElsewhere);
   EndpointUse endpoint;
   switch (loop_.endpoints.find(header.method, audience_, endpoint)) {
   case EndpointTable::Missing::Nothing: break;
@@ -174,13 +175,35 @@ void Conversation::dispatch(const RequestHeader& header, std::span<const std::by
   case EndpointTable::Missing::Dot: return reject(header, ill_formed(header.method));
   }
   call_ = new Call{loop_, *this, header.seq, std::move(endpoint)};
-  if (call_->run(header.method, to_c(body))) return;
-  owner_.work(static_cast<std::ptrdiff_t>(body.size()));
-  if (draining_) call_->cancel(); // the others were told when the drain began
+  if (call_->run(header.method, to_c(request.subspan(header.size)))) return;
+  call_->remember(request);
+  owner_.work(work());
+  // Others were told when the drain began; a blocking query that is repeated has waited already.
+  if (draining_ || repeated) call_->cancel();
+}
+
+/// Of the call in progress. With the answer that is expected, so that no more are repeated at once
+/// than there will be room for.
+std::ptrdiff_t Conversation::work() const noexcept {
+  return static_cast<std::ptrdiff_t>(call_->size() + expected_);
+}
+
+/// Puts the request in progress back before what has come since, in the place of its answer.
+void Conversation::repeat(std::size_t answer_size) {
+  ++loop_.count.repeated;
+  const auto request = std::exchange(call_, nullptr)->request();
+  if (!incoming_) incoming_ = std::make_unique<Incoming>(*this);
+  auto& in = *incoming_;
+  const auto first = in.bytes.begin() + static_cast<std::ptrdiff_t>(in.begin);
+  in.bytes.insert(first, request.begin(), request.end());
+  in.granted += request.size();
+  owner_.hold(static_cast<std::ptrdiff_t>(request.size()), 0);
+  expected_ = answer_size;
 }
 
 void Conversation::answer(std::uint64_t seq, std::string_view method, const Answer& answer) {
   call_ = nullptr;
+  expected_ = 0;
   const auto content = view(answer.content);
   const std::string_view text{reinterpret_cast<const char*>(content.data()), content.size()};
   switch (answer.verdict) {
@@ -197,13 +220,16 @@ void Conversation::answer(std::uint64_t seq, std::string_view method, const Answ
 
 void Conversation::take_answer(
     std::uint64_t seq, std::string_view method, Verdict verdict, std::vector<std::byte> content) {
-  owner_.work(-static_cast<std::ptrdiff_t>(call_->size()));
-  if (content.size() > kSmallAnswer && !owner_.holds_answers()) {
+  owner_.work(-work());
+  const bool fits = content.size() <= kSmallAnswer || owner_.holds_answers();
+  if (!fits && !call_->request().empty()) {
+    repeat(content.size());
+  } else if (!fits) {
     ++loop_.count.dropped;
-    verdict = Verdict::Drop;
-  }
-  if (verdict == Verdict::Reply && !content.empty()) {
+    answer(seq, method, {Verdict::Drop, {}});
+  } else if (verdict == Verdict::Reply && !content.empty()) {
     call_ = nullptr;
+    expected_ = 0;
     send_header(seq, method);
     send_whole(std::move(content));
     if (ends_idle_) closing_ = true;

@@ -101,7 +101,9 @@ private:
   std::size_t serve(std::span<const std::byte> bytes);
   [[nodiscard]] std::optional<std::size_t>
   body_size(const RequestHeader& header, std::span<const std::byte> body);
-  void dispatch(const RequestHeader& header, std::span<const std::byte> body);
+  void dispatch(const RequestHeader& header, std::span<const std::byte> request);
+  [[nodiscard]] std::ptrdiff_t work() const noexcept;
+  void repeat(std::size_t answer_size);
   void store(std::span<const std::byte> bytes);
   void drop_served(std::size_t count);
   void wait_for_more();
@@ -123,6 +125,7 @@ private:
   Call* call_ = nullptr;
   std::unique_ptr<Incoming> incoming_;
   std::unique_ptr<Outgoing> outgoing_;
+  std::size_t expected_ = 0; ///< of a request that is repeated: the bytes that its answer has had
   const std::uint32_t stream_;
   const Audience audience_;
   bool closing_ = false; ///< no further request is begun

@@ -35,6 +35,10 @@ public:
     return visit_.registration();
   }
 
+  [[nodiscard]] bool repeatable() const noexcept {
+    return (entry_.flags & SY_NETRPC_REPEATABLE) != 0;
+  }
+
   void answered(bool failed) const noexcept { visit_.answered(failed); }
 
   /// Tells that the answer is wanted soon.

@@ -14,6 +14,7 @@ struct Metrics {
       : requests{host, "requests_total", "Requests answered or dropped"},
         errors{host, "errors_total", "Requests answered with an error text"},
         dropped{host, "dropped_total", "Answers dropped as their connection held too many"},
+        repeated{host, "repeated_total", "Reads made again, as their answers had found no room"},
         sessions{host, "sessions", "Connections from clients"},
         streams{host, "streams", "Conversations with clients"},
         client_calls{host, "client_calls_total", "Calls of other servers"},
@@ -22,6 +23,7 @@ struct Metrics {
   Counter requests;
   Counter errors;
   Counter dropped;
+  Counter repeated;
   Gauge sessions;
   Gauge streams;
   Counter client_calls;
@@ -39,6 +41,7 @@ public:
     add(metrics_.requests, requests);
     add(metrics_.errors, errors);
     add(metrics_.dropped, dropped);
+    add(metrics_.repeated, repeated);
     add(metrics_.sessions, sessions);
     add(metrics_.streams, streams);
     add(metrics_.client_calls, client_calls);
@@ -48,6 +51,7 @@ public:
   std::int32_t requests = 0;
   std::int32_t errors = 0;
   std::int32_t dropped = 0;
+  std::int32_t repeated = 0;
   std::int32_t sessions = 0;
   std::int32_t streams = 0;
   std::int32_t client_calls = 0;

@@ -109,7 +109,7 @@ private:
   Leaving leaving_ = Leaving::No;
   std::ptrdiff_t held_input_ = 0;
   std::ptrdiff_t held_output_ = 0;
-  std::ptrdiff_t working_ = 0; ///< bytes of requests that endpoints have
+  std::ptrdiff_t working_ = 0; ///< see work()
   std::shared_ptr<Orphans> orphans_ = std::make_shared<Orphans>();
 };
 

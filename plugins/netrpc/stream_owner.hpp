@@ -36,7 +36,8 @@ public:
   /// Conversations hold `input` more (or less) bytes of unfinished requests, `output` of answers.
   virtual void hold(std::ptrdiff_t input, std::ptrdiff_t output) = 0;
 
-  /// Endpoints have `bytes` more (or less) of requests that they have not answered.
+  /// Endpoints have `bytes` more (or less) of requests that they have not answered, and of the
+  /// answers to those that are repeated.
   virtual void work(std::ptrdiff_t bytes) = 0;
 
   /// False when so much is held for the peer that not even the answer to a request should be.

@@ -6,6 +6,7 @@ import contextlib
 import itertools
 import json
 import pathlib
+import subprocess
 import sys
 import threading
 import time
@@ -13,7 +14,7 @@ import unittest
 
 from catalog_archive import put  # first: it says where the others are
 from backups import RESTORE, ask
-from catalog_nodes import Clustered
+from catalog_nodes import CLIENT, LIMIT, Clustered
 from raft_nodes import until
 from server import SOAK, command
 import wire
@@ -23,6 +24,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).with_name("dialogues")))
 from speaker import OPTIONS, Connection, Speaker, pack  # noqa: E402
 
 KEYS = 1_000_000 if SOAK else 20_000
+WATCHES = 10_000
 INSTANCES = 60_000 if SOAK else 10_000
 
 
@@ -102,6 +104,39 @@ class LargeState(Clustered):
         self.assertEqual(len(watcher.receive()[1]["Nodes"]), INSTANCES // 100)
         answer = resolver.receive()[1]
         self.assertEqual((answer[3] & 15, answer[7] > 0), (0, True), "NOERROR, and a record")
+
+    def watched_through_swaps(self, member, others, watches, value_size):
+        """By a client that does not ask again after an error. Returns for how many ms no catalog has served."""
+
+        def all_wait():
+            until(lambda: watcher.poll() is not None or waiting() == watches, "all wait")
+            self.assertIsNone(watcher.poll(), "a watch has failed")
+
+        def waiting():
+            return sum(each.server.metrics()["switchyard_catalog_blocking_queries"] for each in (member, *others))
+
+        words = [CLIENT, "-addr", member.at, "-blocked", str(watches), "-value-size", str(value_size), "-outlast"]
+        watcher = self.enterContext(subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        self.addCleanup(watcher.kill)
+        all_wait()
+        said = command("plugin", "swap", "catalog", "--socket", member.server.socket, "--json")
+        all_wait()
+        watcher.communicate(timeout=LIMIT)
+        self.assertEqual(watcher.returncode, 0)
+        return json.loads(said.splitlines()[-1])["pause_us"] // 1000
+
+    def test_no_watch_is_lost_although_their_session_cannot_hold_all_answers(self):
+        """200 MB, for a swap and then for a write; at the leader and through a follower."""
+        both = self.cluster(2)
+        for member, other in both, reversed(both):
+            until(lambda: put(member.at, "ready", b""), "a leader")
+            self.watched_through_swaps(member, [other], 400, 500_000)
+
+    def test_is_handed_over_under_many_watches(self):
+        """The pause is printed, not judged."""
+        (member,) = self.cluster(1)
+        until(lambda: put(member.at, "ready", b""), "a leader")
+        print(f"under {WATCHES} watches nobody served for {self.watched_through_swaps(member, [], WATCHES, 128)} ms")
 
     def test_is_handed_over_while_all_of_it_is_deleted(self):
         """The command is answered by whichever version comes to its end."""

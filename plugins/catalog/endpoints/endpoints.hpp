@@ -196,7 +196,7 @@ private:
 
   template <class Request, class Reply>
   void add_read(std::string_view method, Reading<Request, Reply> reading) {
-    add<Request>(method, [this, reading](CallPointer call, Request request) {
+    const auto take = [this, reading](CallPointer call, Request request) {
       if (reading.once) request.min_query_index = 0;
       if (request.datacenter.empty()) request.datacenter = server_.config().datacenter;
       Terms terms{
@@ -208,7 +208,8 @@ private:
       if (request.min_query_index != 0) server_.queries().announce(call);
       auto here = here_for(terms, std::make_shared<const Request>(std::move(request)), reading);
       server_.router().route(std::move(call), std::move(terms), std::move(here));
-    });
+    };
+    add<Request>(method, take, SY_NETRPC_REPEATABLE);
   }
 
   /// The request is shared with whoever may have to ask again.
@@ -257,7 +258,7 @@ private:
 
   /// Decodes the request first: one that does not decode is answered as Go would.
   template <class Request, class Take>
-  void add(std::string_view method, Take take) {
+  void add(std::string_view method, Take take, std::uint32_t flags = 0) {
     endpoints_.emplace_back(
         server_.host(),
         method,
@@ -272,7 +273,8 @@ private:
         [this](sy_netrpc_call* call) {
           server_.queries().cancel(call);
           server_.router().cancel(call);
-        });
+        },
+        flags);
   }
 
   Server& server_;

@@ -3,7 +3,10 @@ package main
 // What a state of a given size costs: --fill writes keys, --blocked holds queries that wait.
 
 import (
+	"io"
+	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	msgpackrpc "github.com/hashicorp/net-rpc-msgpackrpc"
@@ -107,16 +110,28 @@ func doBlocked() {
 	}
 	before := readProc(*pid)
 	answered := make(chan time.Time, len(lanes))
+	var early int64
 	for _, each := range lanes {
 		go func(each *lane) {
-			var seen indexedDirEntries
-			if err := msgpackrpc.CallWithCodec(each.cc, "KVS.Get", &q, &seen); err != nil || seen.Index <= now.Index {
-				fatal("blocked: %v, index %d", err, seen.Index)
+			for {
+				var seen indexedDirEntries
+				err := msgpackrpc.CallWithCodec(each.cc, "KVS.Get", &q, &seen)
+				if err == nil && seen.Index > now.Index {
+					break
+				}
+				if err != nil || !*outlast {
+					fatal("blocked: %v, index %d", err, seen.Index)
+				}
+				atomic.AddInt64(&early, 1)
 			}
 			answered <- time.Now()
 		}(each)
 	}
-	time.Sleep(*dur)
+	if *outlast {
+		io.Copy(io.Discard, os.Stdin)
+	} else {
+		time.Sleep(*dur)
+	}
 	held := readProc(*pid)
 	if len(answered) > 0 {
 		fatal("blocked: %d queries did not wait", len(answered))
@@ -131,7 +146,7 @@ func doBlocked() {
 		late = append(late, (<-answered).Sub(begin).Seconds()*1000)
 	}
 	after := readProc(*pid)
-	out(map[string]interface{}{"mode": "blocked", "queries": len(lanes),
+	out(map[string]interface{}{"mode": "blocked", "queries": len(lanes), "early": atomic.LoadInt64(&early),
 		"kib_per_query": float64(held.rssK-before.rssK) / float64(len(lanes)),
 		"first_ms":      late[0], "median_ms": late[len(late)/2], "last_ms": late[len(late)-1],
 		"cpu_ms": float64((after.cpu - held.cpu).Milliseconds())})

@@ -226,6 +226,116 @@ TEST_F(NetrpcConfigured, DropsAndCountsAnAnswerBeyondAllThatItHolds) {
   EXPECT_EQ(host.metric("dropped_total"), 1);
 }
 
+/// A session that holds all the answers that it may, and reads that were begun before.
+class NetrpcFull : public NetrpcConfigured {
+protected:
+  void fill(std::size_t reads, std::string_view body = "\x80") {
+    bring_up(R"({"max_body_bytes": 100000})");
+    offer("KVS.List", endpoint, SY_NETRPC_REPEATABLE);
+    client.emplace(open(kMulti));
+    client->miserly = true;
+    hog = client->open(request(1, "KVS.List"));
+    const auto early = endpoint.take();
+    while (streams.size() < reads) {
+      streams.push_back(client->open(request(1, "KVS.List", body)));
+      calls.push_back(endpoint.take());
+    }
+    reply(early, filler(17 << 20));
+    ASSERT_EQ(client->receive(hog, yamux::kWindow).size(), yamux::kWindow);
+  }
+
+  void make_room() {
+    host.settle();
+    EXPECT_EQ(endpoint.waiting(), 0u);
+    client->reset(hog);
+  }
+
+  void expect_answer(std::uint32_t stream, std::uint64_t seq, std::string_view body) {
+    const auto answer = response(seq, "KVS.List", body);
+    EXPECT_EQ(client->receive(stream, answer.size()), answer);
+  }
+
+  Endpoint endpoint;
+  std::optional<YamuxPeer> client;
+  std::uint32_t hog = 0;
+  std::vector<std::uint32_t> streams;
+  std::vector<Endpoint::Held> calls;
+};
+
+TEST_F(NetrpcFull, RepeatsAReadWithoutWaitingAndBeforeWhatHasComeSince) {
+  fill(
+      1,
+      "\xa1"
+      "a");
+  client->send(
+      streams[0],
+      request(
+          2,
+          "KVS.List",
+          "\xa1"
+          "b"));
+  host.settle();
+  reply(calls[0], filler(8192));
+  make_room();
+  const auto again = endpoint.take();
+  EXPECT_EQ(
+      again.body,
+      "\xa1"
+      "a");
+  EXPECT_THAT(endpoint.cancelled(1), testing::ElementsAre(again.call));
+  reply(again, filler(9000));
+  expect_answer(streams[0], 1, filler(9000));
+
+  const auto next = endpoint.take();
+  EXPECT_EQ(
+      next.body,
+      "\xa1"
+      "b");
+  host.settle();
+  EXPECT_EQ(endpoint.cancelled(1).size(), 1u) << "this one may wait";
+  reply(next, "\xc3");
+  expect_answer(streams[0], 2, "\xc3");
+  host.settle();
+  EXPECT_EQ(host.metric("requests_total"), 3);
+  EXPECT_EQ(host.metric("repeated_total"), 1);
+  EXPECT_EQ(host.metric("dropped_total"), 0);
+}
+
+TEST_F(NetrpcFull, RepeatsNoMoreAtOnceThanItWillHaveRoomFor) {
+  fill(3);
+  for (const auto& call : calls)
+    reply(call, filler(60'000));
+  make_room();
+  const std::array again{endpoint.take(), endpoint.take()};
+  host.settle();
+  EXPECT_EQ(endpoint.waiting(), 0u);
+  for (const auto& call : again)
+    reply(call, "\xc3");
+  reply(endpoint.take(), "\xc3");
+  for (const auto stream : streams)
+    expect_answer(stream, 1, "\xc3");
+}
+
+TEST_F(NetrpcFull, DoesNotTurnARepeatedReadAwayInADrain) {
+  fill(1);
+  const auto drained = drain();
+  ASSERT_TRUE(client->read_until([&] { return client->told_to_go(); }));
+  advance(2 * kSecond);
+  endpoint.cancelled(1);
+  reply(calls[0], filler(8192));
+  host.settle();
+  advance(kSecond);
+  make_room();
+  reply(endpoint.take(), "\xc3");
+  expect_answer(streams[0], 1, "\xc3");
+}
+
+TEST_F(NetrpcFull, KeepsNoLargeRequestToRepeatIt) {
+  fill(1, filler(5000));
+  reply(calls[0], filler(8192));
+  EXPECT_EQ(client->receive_all(streams[0]), "");
+}
+
 TEST_F(NetrpcConfigured, ResetsStreamsAboveTheConfiguredNumber) {
   bring_up(R"({"max_streams": 2})");
   YamuxPeer client{open(kMulti)};

@@ -45,6 +45,10 @@ struct sy_netrpc_call {
 /* Reachable through tag 7 too, and only there: the table of unauthenticated first contact. */
 #define SY_NETRPC_INSECURE 1u
 
+/* A call changes nothing: in the place of dropping an answer for which the caller's connection has
+ * no room, netrpc may make the call again when it has. Minor 2; ignored before. */
+#define SY_NETRPC_REPEATABLE 2u
+
 /* The journal entry; its key is "Service.Method". */
 typedef struct sy_netrpc_endpoint {
   uint32_t struct_size;
