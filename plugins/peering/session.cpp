@@ -76,7 +76,7 @@ Task<> Session::take(const peerstream::Message& message) {
     auto problem = make_error(); // no longer than a sentence, whatever it quotes
     fill(&problem, outcome.status, outcome.error);
     exchange_.applied(*arrival, static_cast<const char*>(problem.text));
-    if (!outcome) {
+    if (!outcome && !is_cut()) { // else the next stream tells it again
       server_.host().log(
           SY_LOG_WARN,
           "what a peer tells cannot be applied peer=" + peer_ + " what=" + arrival->key.id() +

@@ -59,7 +59,9 @@ public:
       refusals_ = std::min(refusals_ + 1, kRefusalsMax);
       return retry_delay(code, 2) / (1U << (kRefusalsMax - refusals_));
     }
-    return retry_delay(code, ++(code == kFailedPrecondition ? followers_ : failures_));
+    // Of a busy stream that is left, too, the status may not have been read.
+    if (left || code == kFailedPrecondition) return retry_delay(kFailedPrecondition, ++followers_);
+    return retry_delay(code, ++failures_);
   }
 
 private:

@@ -72,8 +72,8 @@ TEST(Retries, BeginsAnewAfterEightDeparturesAtMostOrAStreamThatHasLasted) {
   Retries retries;
   for (int departure = 0; departure < 8; ++departure)
     EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true}, 3), 8ms);
-  for (const auto delay : {2s, 4s})
-    EXPECT_EQ(retries.after({.code = kUnavailable, .heard = true}, 3), delay);
+  for (const auto delay : {8, 8, 8, 8, 8, 16, 32, 64, 128, 256, 512, 1024, 2048, 4096, 8192, 8192})
+    EXPECT_EQ(retries.after({.code = kUnknown, .heard = true}, 3), delay * 1ms);
   EXPECT_EQ(retries.after({.code = kUnknown, .heard = true, .lasted = true}, 3), 8ms);
   EXPECT_EQ(retries.after({kPermissionDenied}, 3), 2s);
 }
