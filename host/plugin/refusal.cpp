@@ -228,8 +228,8 @@ constexpr std::array kSentences{
     Sentence{SwapUnderWay, "is being swapped already: wait until that has ended"},
     Sentence{
         SwapRelated,
-        "shares interfaces with plugin {}, which {}: one of them at a time, wait until that has "
-        "ended"},
+        "is linked by interfaces, perhaps through others, to plugin {}, which {}: one of them at a "
+        "time, wait until that has ended"},
     Sentence{
         InTheWayBack,
         "would keep plugin {} from being taken back: wait until its rollback window is over ({})"},

@@ -38,16 +38,15 @@ TEST(SwapAdmission, TakesOneAtATime) {
     EXPECT_EQ(said(plugin), "plugin netrpc: is being swapped already: wait until that has ended");
     EXPECT_EQ(
         said(standing("catalog"), {plugin}),
-        "plugin catalog: shares interfaces with plugin netrpc, which is being swapped: one of them "
-        "at a time, wait until that has ended");
+        "plugin catalog: is linked by interfaces, perhaps through others, to plugin netrpc, which "
+        "is being swapped: one of them at a time, wait until that has ended");
   }
   auto plugin = standing("netrpc");
   plugin.phase = SwapPhase::Window;
   EXPECT_EQ(
       said(standing("catalog"), {plugin}),
-      "plugin catalog: shares interfaces with plugin netrpc, which is in its rollback window: one "
-      "of "
-      "them at a time, wait until that has ended");
+      "plugin catalog: is linked by interfaces, perhaps through others, to plugin netrpc, which is "
+      "in its rollback window: one of them at a time, wait until that has ended");
 }
 
 TEST(SwapAdmission, BoundsTheGenerations) {

@@ -160,7 +160,7 @@ TEST_F(Swapping, LeadsConsumersToTheNewProvider) {
   ASSERT_NE(plugin("clock").warm(), nullptr);
   EXPECT_EQ(plugin("clock").warm()->state(), PluginState::Warm);
 
-  EXPECT_THAT(answer(swaps->swap("alarm", "")), HasSubstr("shares interfaces with plugin clock"));
+  EXPECT_THAT(answer(swaps->swap("alarm", "")), HasSubstr("through others, to plugin clock"));
   EXPECT_EQ(answer(swaps->take_back("clock")), "");
   EXPECT_EQ(plugin("clock").serving().generation(), 1U);
   EXPECT_THAT(plugin("alarm").serving().health().error().text, HasSubstr("clock=42"));
@@ -387,7 +387,7 @@ TEST_F(Swapping, LetsNobodyComeToNeedWhatMayBeTakenBack) {
   EXPECT_EQ(answer(swaps->swap("one", yard.put("clock"))), "");
   EXPECT_THAT(
       answer(swaps->swap("two", yard.put("alarm_well"))),
-      HasSubstr("shares interfaces with plugin one, which is in its rollback window"));
+      HasSubstr("through others, to plugin one, which is in its rollback window"));
 }
 
 TEST_F(Swapping, LetsNobodyTakeWhatAWarmGenerationHas) {
@@ -728,7 +728,7 @@ TEST_F(Swapping, KeepsAProviderThatACandidateIsAboutToUse) {
   start({"clock", "one"});
   const auto reply = swaps->swap("one", yard.put("alarm_well"));
   run_until(*context, [&] { return plugin("one").candidate() != nullptr; });
-  EXPECT_THAT(answer(swaps->swap("clock", "")), HasSubstr("shares interfaces with plugin one"));
+  EXPECT_THAT(answer(swaps->swap("clock", "")), HasSubstr("through others, to plugin one"));
   EXPECT_EQ(answer(reply), "");
 }
 
