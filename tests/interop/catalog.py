@@ -618,7 +618,7 @@ class Catalog(Clustered):
             self.assertEqual(decode(waits.recv(4096))[0]["Error"], b"No cluster leader")
 
     def test_a_watch_that_was_forwarded_does_not_keep_a_netrpc_that_is_taken_back(self):
-        members = self.cluster(2)
+        members = self.cluster(2, catalog={"rpc_hold_timeout": "3600s"})  # a call that is held pauses for up to a sixteenth of it
         leader = self.leader_of(members)
         follower = next(member for member in members if member is not leader)
         speaker = self.speaker(follower)  # stays with the first generation

@@ -118,11 +118,15 @@ void Router::again(CallPointer call, Terms terms, Here here) {
     return call->fail(kNoLeader);
   }
   const std::lock_guard lock{held_mutex_};
-  held_.emplace_back(
+  held_.push_back(decision(std::move(call), std::move(terms), std::move(here)));
+  if (held_.size() == 1) workers_.at(now + pause(hold_), [this] { resume(); });
+}
+
+Workers::Task Router::decision(CallPointer call, Terms terms, Here here) {
+  return
       [this, call = std::move(call), terms = std::move(terms), here = std::move(here)]() mutable {
         route(std::move(call), std::move(terms), std::move(here));
-      });
-  if (held_.size() == 1) workers_.at(now + pause(hold_), [this] { resume(); });
+      };
 }
 
 void Router::resume() {
@@ -190,6 +194,11 @@ void Router::answered(void* context, sy_status status, sy_string error, sy_bytes
     if (self.ended_ || (forward->hurried && !recalled) || !call.awaited()) return;
     if (!recalled) call.hurry();
     if (recalled || !not_sent) call.hold_anew();
+    if (!recalled && self.holds_) { // nothing is wrong with the leader, and a drain waits
+      self.workers_.post(
+          self.decision(forward->call, std::move(forward->terms), std::move(forward->here)));
+      return;
+    }
     return self.again(forward->call, std::move(forward->terms), std::move(forward->here));
   }
   if (status == SY_INVALID) {

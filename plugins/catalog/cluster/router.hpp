@@ -99,6 +99,7 @@ private:
 
   [[nodiscard]] bool is_local(const Terms& terms) const;
   void forward(CallPointer call, Terms terms, Here here, const std::string& address);
+  Workers::Task decision(CallPointer call, Terms terms, Here here);
   std::vector<Workers::Task> take_held();
   static void answered(void* context, sy_status status, sy_string error, sy_bytes reply);
 
