@@ -166,7 +166,8 @@ Conversation::body_size(const RequestHeader& header, std::span<const std::byte> 
 void Conversation::dispatch(const RequestHeader& header, std::span<const std::byte> request) {
   const bool repeated = expected_ != 0;
   if (!repeated) ++loop_.count.requests;
-  if (std::exchange(asked_, true) && draining_ && !repeated) return reject(header, kElsewhere);
+  if (turns_away()) return reject(header, kElsewhere);
+  asked_ = true;
   EndpointUse endpoint;
   switch (loop_.endpoints.find(header.method, audience_, endpoint)) {
   case EndpointTable::Missing::Nothing: break;

@@ -37,6 +37,9 @@ public:
   enum class Reuse : std::uint8_t { No, Possible };
   void drain(Reuse reuse);
 
+  /// Whether it would turn the next request away.
+  [[nodiscard]] bool turns_away() const noexcept { return draining_ && asked_ && expected_ == 0; }
+
   /// Tells a call in progress that its answer is wanted soon.
   void hurry() {
     if (busy()) call_->cancel();

@@ -22,7 +22,7 @@ constexpr std::chrono::seconds kLookLimit{1};
 constexpr std::uint64_t kTimeoutMax = 86'400'000'000'000;
 
 // Of what Connection::at_rest() gives: another number when that changes.
-constexpr std::uint32_t kConnectionFormat = 1;
+constexpr std::uint32_t kConnectionFormat = 2;
 
 } // namespace
 

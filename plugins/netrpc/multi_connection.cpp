@@ -31,6 +31,9 @@ MultiConnection::MultiConnection(
     auto& stream = insert(resting.id);
     if (!resting.finished) begin_conversation(stream);
   }
+  for (const auto& resting : open) {
+    if (!resting.unread.empty()) on_data(resting.id, resting.unread);
+  }
 }
 
 MultiConnection::~MultiConnection() {
@@ -56,16 +59,20 @@ void MultiConnection::begin_drain() {
 std::optional<std::vector<std::byte>> MultiConnection::at_rest() {
   const auto works = [](const auto& stream) {
     const auto& conversation = stream.second.conversation;
-    return conversation && (conversation->held_up() || !conversation->unserved().empty());
+    return conversation && conversation->held_up();
   };
   if (std::ranges::any_of(streams_, works)) return std::nullopt;
-  const auto resting = session().at_rest();
+  const auto resting = session().at_rest([this](std::uint32_t id) {
+    const auto* conversation = this->conversation(id);
+    return conversation != nullptr ? conversation->unserved() : std::span<const std::byte>{};
+  });
   if (!resting) return std::nullopt;
   return yamux::encode_resting(*resting);
 }
 
 void MultiConnection::drain_without_heir() {
   if (leaving_ == Leaving::Prolonged) end_farewell();
+  if (leaving_ == Leaving::Known) go_on_with_all();
 }
 
 // hashicorp/yamux answers a ping before what another thread of its client was about to send: a
@@ -92,6 +99,7 @@ void MultiConnection::end_farewell() {
   if (leaving_ == Leaving::No) drain_streams();
   if (has_heir() && leaving_ == Leaving::Known) {
     leaving_ = Leaving::Prolonged;
+    go_on_with_all();
     return loop().deadlines.arm_after(farewell_, loop().config.request_timeout);
   }
   give_heir_up();
@@ -112,6 +120,11 @@ void MultiConnection::go_on_with_held_back() {
     if (auto* conversation = this->conversation(id)) conversation->go_on();
     close_if_over(id);
   }
+}
+
+/// Also with those whose requests were kept for an heir.
+void MultiConnection::go_on_with_all() {
+  for_each_conversation([](Conversation& conversation) { conversation.go_on(); });
 }
 
 /// It may be over afterwards.
@@ -172,6 +185,8 @@ bool MultiConnection::has_room() const {
 }
 
 bool MultiConnection::may_begin(std::uint32_t id) {
+  // An heir answers it, unless other calls keep the session from rest for too long.
+  if (has_heir() && leaving_ == Leaving::Known && conversation(id)->turns_away()) return false;
   if (has_room()) return true;
   if (auto& stream = streams_.at(id); !stream.is_linked()) held_back_.push_back(stream);
   return false;

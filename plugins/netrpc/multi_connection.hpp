@@ -23,7 +23,7 @@ private:
   /// How far a drain has come; in this order.
   enum class Leaving : std::uint8_t {
     No,
-    Known,     ///< the peer knows: a stream is used no second time
+    Known,     ///< the peer knows: a stream is used no second time, unless by an heir
     Prolonged, ///< the farewell is over, but it may still come to rest
     Left,      ///< what the peer sent before it knew is here
   };
@@ -92,6 +92,7 @@ private:
   void close_if_over(std::uint32_t id);
   [[nodiscard]] bool has_room() const;
   void go_on_with_held_back();
+  void go_on_with_all();
   void forget(std::uint32_t id);
   void begin_conversation(Stream& stream);
   void end_conversation(Stream& stream);

@@ -9,33 +9,47 @@ namespace switchyard::yamux {
 namespace {
 
 struct Record {
-  boost::endian::big_uint32_t id, send_window, receive_window, finished;
+  boost::endian::big_uint32_t id, send_window, receive_window, finished, unread;
 };
+
+bool is_possible(const Record& record) {
+  if (record.receive_window > kWindow || record.finished > 1) return false;
+  return record.unread <= (record.finished == 1 ? 0 : kWindow - record.receive_window);
+}
 
 } // namespace
 
 std::vector<std::byte> encode_resting(std::span<const RestingStream> streams) {
-  std::vector<std::byte> bytes(streams.size() * sizeof(Record));
-  auto* at = bytes.data();
-  for (const auto& stream : streams) {
-    const Record record{stream.id, stream.send_window, stream.receive_window, stream.finished};
-    std::memcpy(at, &record, sizeof record);
-    at += sizeof record;
+  std::vector<std::byte> bytes;
+  for (const auto& [id, send_window, receive_window, finished, unread] : streams) {
+    const Record record{
+        id, send_window, receive_window, finished, static_cast<std::uint32_t>(unread.size())};
+    const auto numbers = std::as_bytes(std::span{&record, 1});
+    bytes.insert(bytes.end(), numbers.begin(), numbers.end());
+    bytes.insert(bytes.end(), unread.begin(), unread.end());
   }
   return bytes;
 }
 
 std::optional<std::vector<RestingStream>> decode_resting(std::span<const std::byte> bytes) {
-  if (bytes.size() % sizeof(Record) != 0) return std::nullopt;
   std::vector<RestingStream> streams;
-  for (; !bytes.empty(); bytes = bytes.subspan(sizeof(Record))) {
+  while (bytes.size() >= sizeof(Record)) {
     Record record{};
     std::memcpy(&record, bytes.data(), sizeof record);
+    bytes = bytes.subspan(sizeof record);
     const auto last = streams.empty() ? 0 : streams.back().id;
-    if (record.id <= last || record.receive_window > kWindow || record.finished > 1)
+    if (record.id <= last || !is_possible(record) || record.unread > bytes.size())
       return std::nullopt;
-    streams.push_back({record.id, record.send_window, record.receive_window, record.finished == 1});
+    const auto unread = bytes.first(record.unread);
+    bytes = bytes.subspan(unread.size());
+    streams.push_back(
+        {record.id,
+         record.send_window,
+         record.receive_window,
+         record.finished == 1,
+         {unread.begin(), unread.end()}});
   }
+  if (!bytes.empty()) return std::nullopt;
   return streams;
 }
 

@@ -273,15 +273,22 @@ void Session::say_farewell() {
   put(FrameType::Ping, bits(Flag::Syn), 0, *farewell_);
 }
 
-std::optional<std::vector<RestingStream>> Session::at_rest() const {
+std::optional<std::vector<RestingStream>> Session::at_rest(const Unread& unread) const {
   if (header_filled_ > 0 || payload_left_ > 0 || output_.size() > 0) return std::nullopt;
   std::vector<RestingStream> resting;
   for (const auto& [id, stream] : streams_) {
-    const auto consumed = stream.finished || stream.receive_window + stream.grantable == kWindow;
+    const auto left = unread && !stream.finished ? unread(id) : std::span<const std::byte>{};
+    const auto consumed =
+        stream.finished || stream.receive_window + stream.grantable + left.size() == kWindow;
     const auto accepted = stream.opened_by_peer && stream.acknowledged;
     if (!consumed || !accepted || stream.peer_finished || stream.wants_to_write)
       return std::nullopt;
-    resting.push_back({id, stream.send_window, stream.receive_window, stream.finished});
+    resting.push_back(
+        {id,
+         stream.send_window,
+         stream.receive_window,
+         stream.finished,
+         {left.begin(), left.end()}});
   }
   return resting;
 }
@@ -293,7 +300,8 @@ void Session::go_on_with(std::span<const RestingStream> streams) {
         .id = stream.id,
         .send_window = stream.send_window,
         .receive_window = stream.receive_window,
-        .grantable = kWindow - stream.receive_window,
+        .grantable =
+            kWindow - stream.receive_window - static_cast<std::uint32_t>(stream.unread.size()),
         .opened_by_peer = true,
         .acknowledged = true,
         .finished = stream.finished};

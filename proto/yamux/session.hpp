@@ -5,6 +5,7 @@
 #include <proto/yamux/output.hpp>
 #include <proto/yamux/resting.hpp>
 
+#include <functional>
 #include <map>
 #include <optional>
 
@@ -71,11 +72,16 @@ public:
   /// thread and answers pings in another (hashicorp/yamux) may have sent the answer first.
   void say_farewell();
 
-  /// Its streams, if another session could go on with them now: between two frames, without output,
-  /// each opened by the peer and accepted, everything consumed and nothing left to be written.
-  [[nodiscard]] std::optional<std::vector<RestingStream>> at_rest() const;
+  /// What has come in a stream and is left to another session.
+  using Unread = std::function<std::span<const std::byte>(std::uint32_t id)>;
 
-  /// Goes on where another one was at_rest(); before anything else is called.
+  /// Its streams, if another session could go on with them now: between two frames, without output,
+  /// each opened by the peer and accepted, just what is `unread` not consumed, and nothing left to
+  /// be written.
+  [[nodiscard]] std::optional<std::vector<RestingStream>> at_rest(const Unread& unread = {}) const;
+
+  /// Goes on where another one was at_rest(); before anything else is called. What is unread there
+  /// is to be consumed() here.
   void go_on_with(std::span<const RestingStream> streams);
 
   /// Does what is due at `now`: pings, or fails with Error::KeepAliveTimeout and the session is

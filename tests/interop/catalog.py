@@ -632,6 +632,21 @@ class Catalog(Clustered):
         until(lambda: all(len(plugin["generations"]) == 1 for plugin in follower.server.status()["plugins"]), "it has left")
         self.assertNotIn("was cut", follower.server.log)
 
+    def test_a_client_that_keeps_its_streams_notices_no_swap_of_netrpc(self):
+        """At a follower, where every call takes a while and the session does not come to rest by itself."""
+        members = self.cluster(2)
+        leader = self.leader_of(members)
+        follower = next(member for member in members if member is not leader)
+        follower.kill()
+        follower.start(window="0s")
+        until(follower.serves, "its leader")
+        asked = [CLIENT, "-addr", follower.at, "-method", "KVS.Get", "-no-seed", "-warmup", "0s", "-d", "2s", "-c", "64"]
+        with subprocess.Popen(asked, stdout=subprocess.PIPE, text=True) as client:
+            while client.poll() is None:
+                command("plugin", "swap", "netrpc", "--socket", follower.server.socket)
+                until(lambda: all(len(plugin["generations"]) == 1 for plugin in follower.server.status()["plugins"]), "it has left")
+            self.works(json.loads(client.stdout.read()))
+
     def test_a_follower_says_how_long_ago_it_has_heard_of_a_leader(self):
         members = self.cluster(3)
         leader = self.leader_of(members)

@@ -69,6 +69,30 @@ class Succession(unittest.TestCase):
         for stream in (blocked, silent):
             session.ping(stream, 2)
 
+    def asks_again_in_the_drain(self, then=b""):
+        """A session, which half a frame has kept from rest until it had heard of the end, and the stream of its second request."""
+        self.serve()
+        session, update = wire.Yamux(self.dial()), wire.frame(wire.WINDOW, 0, 1, 0)
+        stream = session.open()
+        session.send(wire.data(stream, wire.request(1)), update[:5])
+        session.read_data(stream, len(wire.response(1)))
+        self.swap()
+        self.assert_told_to_go(session)
+        heard = wire.frame(wire.PING, wire.ACK, 0, session.read().length)
+        session.send(update[5:], heard, wire.data(stream, wire.request(2) + wire.request(3)[:9]), then)
+        return session, stream
+
+    def test_a_second_request_on_a_stream_goes_with_its_session(self):
+        session, stream = self.asks_again_in_the_drain()
+        self.assertEqual(session.read_data(stream, len(wire.response(2))), wire.response(2))
+        self.assert_alone_with(1)
+        session.send(wire.data(stream, wire.request(3)[9:]))
+        self.assertEqual(session.read_data(stream, len(wire.response(3))), wire.response(3))
+
+    def test_it_is_turned_away_when_the_session_does_not_come_to_rest(self):
+        session, stream = self.asks_again_in_the_drain(then=b"\0")
+        self.assertIn(b"No cluster leader: session shutdown", session.read_data(stream, 1))
+
     def test_requests_that_wait_go_with_their_connection(self):
         self.serve()
         connection, last = self.dial(), wire.request(4)

@@ -13,6 +13,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const Limits limits;
   Session session{Role::Server, limits, {}};
   session.go_on_with(*streams);
-  if (!std::ranges::equal(encode_resting(session.at_rest().value()), bytes)) std::abort();
+  const auto unread = [&](std::uint32_t id) {
+    return std::span{std::ranges::find(*streams, id, &RestingStream::id)->unread};
+  };
+  if (!std::ranges::equal(encode_resting(session.at_rest(unread).value()), bytes)) std::abort();
   return 0;
 }

@@ -36,6 +36,19 @@ TEST(YamuxResting, AnotherSessionGoesOnWithBothWindows) {
   EXPECT_FALSE(after.session.is_open(3));
 }
 
+TEST(YamuxResting, WhatIsUnreadIsGrantedOnlyOnceItIsConsumed) {
+  const Bytes unread(kWindow / 2, std::byte{'x'});
+  const std::vector<RestingStream> streams{{1, kWindow, kWindow / 2, false, unread}};
+  Echoing after;
+  after.session.go_on_with(decode_resting(encode_resting(streams)).value());
+  EXPECT_FALSE(after.session.at_rest());
+  EXPECT_EQ(after.session.at_rest([&](std::uint32_t) { return std::span{unread}; }), streams);
+  after.session.consumed(1, unread.size() - 1);
+  EXPECT_EQ(after.hear({}), "");
+  after.session.consumed(1, 1);
+  EXPECT_EQ(after.hear({}), describe(window(1, 0, kWindow / 2)));
+}
+
 TEST(YamuxResting, NotWithinAFrame) {
   Echoing server;
   for (const auto byte : data(1, "abc", flags({Flag::Syn}))) {
@@ -47,7 +60,9 @@ TEST(YamuxResting, NotWithinAFrame) {
 TEST(YamuxResting, RefusesWhatNoSessionHasHad) {
   const auto of = [](const std::vector<RestingStream>& streams) { return encode_resting(streams); };
   auto neither = of({{1, 0, 0, true}});
-  neither.back() = std::byte{2};
+  neither[15] = std::byte{2};
+  auto cut = of({{1, 0, 0, false, bytes("abc")}});
+  cut.pop_back();
   const std::pair<const char*, Bytes> cases[] = {
       {"cut", bytes("fifteen letters")},
       {"stream 0", of({{0, 0, 0, false}})},
@@ -55,6 +70,9 @@ TEST(YamuxResting, RefusesWhatNoSessionHasHad) {
       {"descending", of({{3, 0, 0, false}, {1, 0, 0, false}})},
       {"more than a window", of({{1, 0, kWindow + 1, false}})},
       {"neither finished nor not", neither},
+      {"cut in what is unread", cut},
+      {"more unread than has come", of({{1, 0, kWindow - 2, false, bytes("abc")}})},
+      {"unread of a finished one", of({{1, 0, 0, true, bytes("abc")}})},
   };
   for (const auto& [name, state] : cases)
     EXPECT_FALSE(decode_resting(state)) << name;
