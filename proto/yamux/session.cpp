@@ -275,20 +275,20 @@ void Session::say_farewell() {
 
 std::optional<std::vector<RestingStream>> Session::at_rest(const Unread& unread) const {
   if (header_filled_ > 0 || payload_left_ > 0 || output_.size() > 0) return std::nullopt;
+  const auto left_of = [&](std::uint32_t id, const auto& stream) {
+    return unread && !stream.finished ? unread(id) : std::span<const std::byte>{};
+  };
+  for (const auto& [id, stream] : streams_) { // before anything is copied
+    const auto known = stream.receive_window + stream.grantable + left_of(id, stream).size();
+    const auto accepted = stream.opened_by_peer && stream.acknowledged;
+    if (!stream.finished && known != kWindow) return std::nullopt;
+    if (!accepted || stream.peer_finished || stream.wants_to_write) return std::nullopt;
+  }
   std::vector<RestingStream> resting;
   for (const auto& [id, stream] : streams_) {
-    const auto left = unread && !stream.finished ? unread(id) : std::span<const std::byte>{};
-    const auto consumed =
-        stream.finished || stream.receive_window + stream.grantable + left.size() == kWindow;
-    const auto accepted = stream.opened_by_peer && stream.acknowledged;
-    if (!consumed || !accepted || stream.peer_finished || stream.wants_to_write)
-      return std::nullopt;
-    resting.push_back(
-        {id,
-         stream.send_window,
-         stream.receive_window,
-         stream.finished,
-         {left.begin(), left.end()}});
+    const auto left = left_of(id, stream);
+    resting.push_back({id, stream.send_window, stream.receive_window, stream.finished});
+    resting.back().unread.assign(left.begin(), left.end());
   }
   return resting;
 }

@@ -640,8 +640,9 @@ class Catalog(Clustered):
         follower.kill()
         follower.start(window="0s")
         until(follower.serves, "its leader")
-        asked = [CLIENT, "-addr", follower.at, "-method", "KVS.Get", "-no-seed", "-warmup", "0s", "-d", "2s", "-c", "64"]
+        asked = [CLIENT, "-addr", follower.at, "-method", "KVS.Get", "-no-seed", "-warmup", "0s", "-d", "3s", "-c", "64"]
         with subprocess.Popen(asked, stdout=subprocess.PIPE, text=True) as client:
+            until(lambda: follower.server.metrics()["switchyard_netrpc_streams"] >= 64, "its streams are open")
             while client.poll() is None:
                 command("plugin", "swap", "netrpc", "--socket", follower.server.socket)
                 until(lambda: all(len(plugin["generations"]) == 1 for plugin in follower.server.status()["plugins"]), "it has left")
