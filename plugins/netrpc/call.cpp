@@ -69,7 +69,7 @@ bool Call::run(std::string_view method, sy_bytes body) {
 }
 
 void Call::remember(std::span<const std::byte> request) {
-  constexpr std::size_t kRequestMax = 4096; // of all streams, far less than a connection may hold
+  constexpr std::size_t kRequestMax = 4096; // it is kept for as long as a query blocks
   if (repeatable_ && request.size() <= kRequestMax) request_.assign(request.begin(), request.end());
 }
 

@@ -71,6 +71,10 @@ void Conversation::receive_end() {
   peer_ended_ = true;
   if (outgoing_) look_at_outgoing(outgoing_->moved + loop_.config.write_timeout);
   if (busy()) return;
+  if (expected_ != 0) { // as in may_repeat()
+    ++loop_.count.dropped;
+    closing_ = true;
+  }
   if (incoming_) {
     go_on();
   } else {
@@ -189,6 +193,12 @@ std::ptrdiff_t Conversation::work() const noexcept {
   return static_cast<std::ptrdiff_t>(call_->size() + expected_);
 }
 
+/// Not for a caller that has likely given up: each round of such answers would hold all others up.
+bool Conversation::may_repeat() const noexcept {
+  const auto request = call_->request();
+  return !request.empty() && !peer_ended_ && owner_.takes_back(request.size());
+}
+
 /// Puts the request in progress back before what has come since, in the place of its answer.
 void Conversation::repeat(std::size_t answer_size) {
   ++loop_.count.repeated;
@@ -223,7 +233,7 @@ void Conversation::take_answer(
     std::uint64_t seq, std::string_view method, Verdict verdict, std::vector<std::byte> content) {
   owner_.work(-work());
   const bool fits = content.size() <= kSmallAnswer || owner_.holds_answers();
-  if (!fits && !call_->request().empty()) {
+  if (!fits && may_repeat()) {
     repeat(content.size());
   } else if (!fits) {
     ++loop_.count.dropped;

@@ -106,6 +106,7 @@ private:
   body_size(const RequestHeader& header, std::span<const std::byte> body);
   void dispatch(const RequestHeader& header, std::span<const std::byte> request);
   [[nodiscard]] std::ptrdiff_t work() const noexcept;
+  [[nodiscard]] bool may_repeat() const noexcept;
   void repeat(std::size_t answer_size);
   void store(std::span<const std::byte> bytes);
   void drop_served(std::size_t count);

@@ -217,6 +217,10 @@ bool MultiConnection::holds_answers() const noexcept {
   return held_output_ <= kHeldOutputMax + std::ptrdiff_t{loop().config.max_body_bytes};
 }
 
+bool MultiConnection::takes_back(std::size_t bytes) const noexcept {
+  return static_cast<std::size_t>(held_input_) + bytes <= loop().config.max_body_bytes;
+}
+
 bool MultiConnection::is_crowded() const noexcept {
   return held_output_ >= kHeldOutputMax / 2;
 }

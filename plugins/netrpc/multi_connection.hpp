@@ -70,6 +70,7 @@ private:
   [[nodiscard]] bool may_begin(std::uint32_t id) override;
   void hold(std::ptrdiff_t input, std::ptrdiff_t output) override;
   [[nodiscard]] bool holds_answers() const noexcept override;
+  [[nodiscard]] bool takes_back(std::size_t bytes) const noexcept override;
   [[nodiscard]] bool is_crowded() const noexcept override;
 
   void work(std::ptrdiff_t bytes) override { working_ += bytes; }

@@ -31,6 +31,7 @@ public:
 
   /// False while so much waits for the peer that no further request should be begun;
   /// Conversation::go_on() follows, for the streams in the order in which they were told so.
+  /// Also false of a request that is left to an heir; go_on() follows if that does not take it.
   [[nodiscard]] virtual bool may_begin(std::uint32_t stream) = 0;
 
   /// Conversations hold `input` more (or less) bytes of unfinished requests, `output` of answers.
@@ -42,6 +43,9 @@ public:
 
   /// False when so much is held for the peer that not even the answer to a request should be.
   [[nodiscard]] virtual bool holds_answers() const noexcept = 0;
+
+  /// Whether a request of `bytes` that was begun may be held once more.
+  [[nodiscard]] virtual bool takes_back(std::size_t /*bytes*/) const noexcept { return false; }
 
   /// So much is held for the peer that requests of other streams will soon wait for that.
   [[nodiscard]] virtual bool is_crowded() const noexcept = 0;

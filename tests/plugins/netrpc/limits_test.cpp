@@ -330,6 +330,30 @@ TEST_F(NetrpcFull, DoesNotTurnARepeatedReadAwayInADrain) {
   expect_answer(streams[0], 1, "\xc3");
 }
 
+TEST_F(NetrpcFull, RepeatsNothingForACallerThatGivesUpBeforeOrAfterTheAnswer) {
+  fill(2);
+  client->finish(streams[0]);
+  host.settle();
+  for (const auto& call : calls)
+    reply(call, filler(8192));
+  EXPECT_EQ(client->receive_all(streams[0]), "");
+  host.settle();
+  client->finish(streams[1]);
+  EXPECT_EQ(client->receive_all(streams[1]), "");
+  host.settle();
+  EXPECT_EQ(host.metric("repeated_total"), 1);
+  EXPECT_EQ(host.metric("dropped_total"), 2);
+}
+
+TEST_F(NetrpcFull, DropsAnAnswerRatherThanHoldMoreRequestsThanItMay) {
+  fill(1);
+  client->open(request(1, "KVS.List", filler(99'950)));
+  host.settle();
+  reply(calls[0], filler(8192));
+  EXPECT_EQ(client->receive_all(streams[0]), "");
+  EXPECT_TRUE(client->was_finished(streams[0]));
+}
+
 TEST_F(NetrpcFull, KeepsNoLargeRequestToRepeatIt) {
   fill(1, filler(5000));
   reply(calls[0], filler(8192));

@@ -59,8 +59,9 @@ typedef struct sy_netrpc_endpoint {
    * later. [any thread] */
   void (*call)(void* context, sy_netrpc_call* call, sy_bytes body);
 
-  /* The caller has gone or the server drains: answer soon, with what is known now. The call may be
-   * answered by another thread at the same time. NULL: never told. [any thread] */
+  /* The caller has gone, the server drains, or the call is a repeated one: answer soon, with what
+   * is known now. The call may be answered by another thread at the same time. NULL: never told.
+   * [any thread] */
   void (*cancel)(void* context, sy_netrpc_call* call);
 } sy_netrpc_endpoint;
 
