@@ -21,8 +21,8 @@ constexpr std::chrono::seconds kLookLimit{1};
 // A day: what is longer is a mistake, and could overflow.
 constexpr std::uint64_t kTimeoutMax = 86'400'000'000'000;
 
-// Of what Connection::at_rest() gives: another number when that changes.
-constexpr std::uint32_t kConnectionFormat = 2;
+// Of what Connection::at_rest() gives: another number when a version could misread another.
+constexpr std::uint32_t kConnectionFormat = 1;
 
 } // namespace
 

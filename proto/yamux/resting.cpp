@@ -9,21 +9,24 @@ namespace switchyard::yamux {
 namespace {
 
 struct Record {
-  boost::endian::big_uint32_t id, send_window, receive_window, finished, unread;
-};
+  boost::endian::big_uint32_t id, send_window, receive_window, rest;
 
-bool is_possible(const Record& record) {
-  if (record.receive_window > kWindow || record.finished > 1) return false;
-  return record.unread <= (record.finished == 1 ? 0 : kWindow - record.receive_window);
-}
+  [[nodiscard]] bool finished() const { return rest % 2 == 1; }
+
+  [[nodiscard]] std::uint32_t unread() const { return rest / 2; }
+
+  [[nodiscard]] bool is_possible() const {
+    return receive_window <= kWindow && unread() <= (finished() ? 0 : kWindow - receive_window);
+  }
+};
 
 } // namespace
 
 std::vector<std::byte> encode_resting(std::span<const RestingStream> streams) {
   std::vector<std::byte> bytes;
   for (const auto& [id, send_window, receive_window, finished, unread] : streams) {
-    const Record record{
-        id, send_window, receive_window, finished, static_cast<std::uint32_t>(unread.size())};
+    const auto rest = static_cast<std::uint32_t>(2 * unread.size() + (finished ? 1 : 0));
+    const Record record{id, send_window, receive_window, rest};
     const auto numbers = std::as_bytes(std::span{&record, 1});
     bytes.insert(bytes.end(), numbers.begin(), numbers.end());
     bytes.insert(bytes.end(), unread.begin(), unread.end());
@@ -38,15 +41,15 @@ std::optional<std::vector<RestingStream>> decode_resting(std::span<const std::by
     std::memcpy(&record, bytes.data(), sizeof record);
     bytes = bytes.subspan(sizeof record);
     const auto last = streams.empty() ? 0 : streams.back().id;
-    if (record.id <= last || !is_possible(record) || record.unread > bytes.size())
+    if (record.id <= last || !record.is_possible() || record.unread() > bytes.size())
       return std::nullopt;
-    const auto unread = bytes.first(record.unread);
+    const auto unread = bytes.first(record.unread());
     bytes = bytes.subspan(unread.size());
     streams.push_back(
         {record.id,
          record.send_window,
          record.receive_window,
-         record.finished == 1,
+         record.finished(),
          {unread.begin(), unread.end()}});
   }
   if (!bytes.empty()) return std::nullopt;

@@ -20,8 +20,9 @@ struct RestingStream {
   friend bool operator==(const RestingStream&, const RestingStream&) = default;
 };
 
-/// Five big-endian 32-bit numbers a stream, in the order of the fields, the last one the size of
-/// what is unread, which follows. A format of ours, which never reaches a wire.
+/// Four big-endian 32-bit numbers a stream: the id, both windows, and twice the size of what is
+/// unread, plus 1 if it is finished; then what is unread. A format of ours, which never reaches a
+/// wire. Versions that know nothing unread refuse a fourth number above 1, and read the rest alike.
 [[nodiscard]] std::vector<std::byte> encode_resting(std::span<const RestingStream> streams);
 
 /// Nullopt unless `bytes` are whole streams, with ascending ids, that a Session can have had.

@@ -49,6 +49,11 @@ TEST(YamuxResting, WhatIsUnreadIsGrantedOnlyOnceItIsConsumed) {
   EXPECT_EQ(after.hear({}), describe(window(1, 0, kWindow / 2)));
 }
 
+TEST(YamuxResting, IsWrittenAsEveryVersionReadsItWhileNothingIsUnread) {
+  const std::vector<RestingStream> streams{{3, 2, 1, true}};
+  EXPECT_EQ(encode_resting(streams), bytes({"\0\0\0\3\0\0\0\2\0\0\0\1\0\0\0\1", 16}));
+}
+
 TEST(YamuxResting, NotWithinAFrame) {
   Echoing server;
   for (const auto byte : data(1, "abc", flags({Flag::Syn}))) {
@@ -59,8 +64,6 @@ TEST(YamuxResting, NotWithinAFrame) {
 
 TEST(YamuxResting, RefusesWhatNoSessionHasHad) {
   const auto of = [](const std::vector<RestingStream>& streams) { return encode_resting(streams); };
-  auto neither = of({{1, 0, 0, true}});
-  neither[15] = std::byte{2};
   auto cut = of({{1, 0, 0, false, bytes("abc")}});
   cut.pop_back();
   const std::pair<const char*, Bytes> cases[] = {
@@ -69,7 +72,6 @@ TEST(YamuxResting, RefusesWhatNoSessionHasHad) {
       {"twice", of({{1, 0, 0, false}, {1, 0, 0, false}})},
       {"descending", of({{3, 0, 0, false}, {1, 0, 0, false}})},
       {"more than a window", of({{1, 0, kWindow + 1, false}})},
-      {"neither finished nor not", neither},
       {"cut in what is unread", cut},
       {"more unread than has come", of({{1, 0, kWindow - 2, false, bytes("abc")}})},
       {"unread of a finished one", of({{1, 0, 0, true, bytes("abc")}})},
