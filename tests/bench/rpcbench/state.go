@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	msgpackrpc "github.com/hashicorp/net-rpc-msgpackrpc"
@@ -110,7 +109,6 @@ func doBlocked() {
 	}
 	before := readProc(*pid)
 	answered := make(chan time.Time, len(lanes))
-	var early int64
 	for _, each := range lanes {
 		go func(each *lane) {
 			for {
@@ -122,7 +120,6 @@ func doBlocked() {
 				if err != nil || !*outlast {
 					fatal("blocked: %v, index %d", err, seen.Index)
 				}
-				atomic.AddInt64(&early, 1)
 			}
 			answered <- time.Now()
 		}(each)
@@ -146,7 +143,7 @@ func doBlocked() {
 		late = append(late, (<-answered).Sub(begin).Seconds()*1000)
 	}
 	after := readProc(*pid)
-	out(map[string]interface{}{"mode": "blocked", "queries": len(lanes), "early": atomic.LoadInt64(&early),
+	out(map[string]interface{}{"mode": "blocked", "queries": len(lanes),
 		"kib_per_query": float64(held.rssK-before.rssK) / float64(len(lanes)),
 		"first_ms":      late[0], "median_ms": late[len(late)/2], "last_ms": late[len(late)-1],
 		"cpu_ms": float64((after.cpu - held.cpu).Milliseconds())})
