@@ -640,13 +640,13 @@ class Catalog(Clustered):
         follower.kill()
         follower.start(window="0s")
         until(follower.serves, "its leader")
-        asked = [CLIENT, "-addr", follower.at, "-method", "KVS.Get", "-no-seed", "-warmup", "0s", "-d", "3s", "-c", "64"]
-        with subprocess.Popen(asked, stdout=subprocess.PIPE, text=True) as client:
+        with concurrent.futures.ThreadPoolExecutor(1) as beside:
+            reader = beside.submit(follower.client, "KVS.Get", "-no-seed", "-c", "64", seconds=3)
             until(lambda: follower.server.metrics()["switchyard_netrpc_streams"] >= 64, "its streams are open")
-            while client.poll() is None:
+            while not reader.done():
                 command("plugin", "swap", "netrpc", "--socket", follower.server.socket)
                 until(lambda: all(len(plugin["generations"]) == 1 for plugin in follower.server.status()["plugins"]), "it has left")
-            self.works(json.loads(client.stdout.read()))
+        self.works(reader.result())
 
     def test_a_follower_says_how_long_ago_it_has_heard_of_a_leader(self):
         members = self.cluster(3)

@@ -105,7 +105,7 @@ class LargeState(Clustered):
         answer = resolver.receive()[1]
         self.assertEqual((answer[3] & 15, answer[7] > 0), (0, True), "NOERROR, and a record")
 
-    def watched_through_swaps(self, member, others, watches, value_size):
+    def watched_through_a_swap(self, member, others, watches, value_size):
         """By a client that does not ask again after an error. Returns for how many ms no catalog has served."""
 
         def all_wait():
@@ -130,13 +130,13 @@ class LargeState(Clustered):
         both = self.cluster(2)
         for member, other in both, reversed(both):
             until(lambda: put(member.at, "ready", b""), "a leader")
-            self.watched_through_swaps(member, [other], 400, 500_000)
+            self.watched_through_a_swap(member, [other], 400, 500_000)
 
     def test_is_handed_over_under_many_watches(self):
         """The pause is printed, not judged."""
         (member,) = self.cluster(1)
         until(lambda: put(member.at, "ready", b""), "a leader")
-        print(f"under {WATCHES} watches nobody served for {self.watched_through_swaps(member, [], WATCHES, 128)} ms")
+        print(f"under {WATCHES} watches nobody served for {self.watched_through_a_swap(member, [], WATCHES, 128)} ms")
 
     def test_is_handed_over_while_all_of_it_is_deleted(self):
         """The command is answered by whichever version comes to its end."""
