@@ -32,12 +32,6 @@ Call* Calls::find(CallId id) noexcept {
   return at == calls_.end() ? nullptr : &at->second.call;
 }
 
-bool Calls::restores() const noexcept {
-  return std::ranges::any_of(calls_, [](const auto& each) {
-    return std::holds_alternative<Call::Restore>(each.second.call.what);
-  });
-}
-
 Call* Calls::find_exclusive() noexcept {
   for (auto& [id, held] : calls_) {
     if (std::holds_alternative<Call::Restore>(held.call.what) ||

@@ -5,6 +5,7 @@
 #include <plugins/raft/core/call.hpp>
 #include <plugins/raft/core/settings.hpp>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -68,8 +69,13 @@ public:
   /// Null when it has ended, of its time perhaps.
   [[nodiscard]] Call* find(CallId id) noexcept;
 
-  /// Whether one of them is a restore.
-  [[nodiscard]] bool restores() const noexcept;
+  /// Whether one of them is a `What`, of the kinds of Call.
+  template <class What>
+  [[nodiscard]] bool any() const noexcept {
+    return std::ranges::any_of(calls_, [](const auto& each) {
+      return std::holds_alternative<What>(each.second.call.what);
+    });
+  }
 
   /// A restore or a transfer, during which the core takes no other call; null without any.
   [[nodiscard]] Call* find_exclusive() noexcept;

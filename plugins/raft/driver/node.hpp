@@ -30,6 +30,8 @@ struct NodeSettings {
   std::uint64_t entry_bytes_max = 64U << 20;
   std::chrono::nanoseconds write_limit = std::chrono::seconds{10}; ///< then the disk stands still
   std::chrono::nanoseconds apply_limit = std::chrono::seconds{30}; ///< and another plugin's code
+  /// How long step_aside() waits for commands to be applied; their callers' next ones wait too.
+  std::chrono::nanoseconds commands_limit = std::chrono::seconds{2};
   /// How long quiet() waits for the disk and for other plugins; the host waits for 10 s.
   std::chrono::nanoseconds quiet_limit = std::chrono::seconds{4};
   /// Of one sync before a hand-over: opening the directory takes some six, within those 10 s too.
@@ -109,9 +111,9 @@ public:
 
   // From one version of the plugin to the next. [control], except where it says otherwise
 
-  /// Takes no calls any more, lets those that wait end, and hands leadership over, as far as a
-  /// third of an election time-out allows, and half a second. Throws Failure, and nothing has
-  /// changed.
+  /// Takes no calls any more, and waits for the commands among those that it has. Then lets the
+  /// others end and hands leadership over, as far as a third of an election time-out allows, and
+  /// half a second. Throws Failure, and nothing has changed.
   void step_aside();
 
   /// Lets nothing change any more, and returns once all is durable, the answers that have waited
@@ -309,6 +311,7 @@ private:
 
   // node_hand_over.cpp
   void try_disk();
+  void wait_for_commands(std::unique_lock<std::mutex>& lock);
   void drop_receipts(Core& core, Time time, Effects& effects);
 
   [[nodiscard]] bool closed() const noexcept { return !core_ || ending_ || quiet_; }
@@ -392,6 +395,8 @@ private:
 
   Calls calls_;
   std::vector<CallId> new_calls_; ///< not yet with the core
+  /// What was applied when a hand-over was last refused for commands that were under way.
+  std::optional<std::uint64_t> refused_at_;
 
   // What is to be written.
   WriteId wanted_ = 0;

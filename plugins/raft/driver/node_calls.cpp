@@ -49,7 +49,7 @@ void Node::start_call(CallId id, Time time, Effects& effects) {
       return ends(SY_RAFT_NOT_NOW, "the leader applies nothing any more: " + machine_error_);
     if (disk_stands_still()) return ends(SY_RAFT_NOT_NOW, kDiskStandsStill); // it would pile up
     // It may have been decided on the state that is about to be replaced.
-    if (snapshot_ && applied_ < snapshot_->meta().index && calls_.restores())
+    if (snapshot_ && applied_ < snapshot_->meta().index && calls_.any<Call::Restore>())
       return ends(SY_RAFT_TRANSFERRING, "a state is being restored");
   }
   if (const auto* propose = std::get_if<Call::Propose>(&call->what)) {

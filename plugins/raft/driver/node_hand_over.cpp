@@ -54,32 +54,47 @@ void Node::try_disk() {
   }
 }
 
-/// Calls that wait come first: what they ask for is then certain to be done, and known to be. Both
-/// together take no more than a third of an election, after which the others would elect somebody.
+/// Who has proposed one would not learn what has become of it. Throws Failure when they take too
+/// long, and takes calls again; but a version that applies nothing must still be replaceable.
+void Node::wait_for_commands(std::unique_lock<std::mutex>& lock) {
+  if (!machine_usable() || refused_at_ == applied_) return;
+  if (progress_.wait_for(
+          lock, settings_.commands_limit, [this] { return !calls_.any<Call::Propose>(); }))
+    return;
+  refusing_ = false;
+  refused_at_ = applied_;
+  throw Failure{
+      SY_BUSY,
+      "commands are still under way, whose outcome nobody would know: try again, which gives them "
+      "up if nothing has been applied by then"};
+}
+
+/// Calls that wait come first: what they ask for is then certain to be done, and known to be. Those
+/// that are no commands and the transfer together take no more than a third of an election.
 void Node::step_aside() {
   check_directory(); // or nobody could go on, this version neither
   try_disk();
+  std::unique_lock lock{mutex_};
+  if (!core_ || ending_) throw Failure{SY_AGAIN, "the plugin is not active"};
+  if (core_->halted()) throw Failure{SY_INTERNAL, disk_error_};
+  // Were another server elected in the pause, this one would be alone with that state.
+  if (calls_.any<Call::Restore>()) {
+    throw Failure{
+        SY_BUSY, "a state is being restored: try again once a majority of the servers has it"};
+  }
+  refusing_ = true;
+  wait_for_commands(lock);
   const auto begun = std::chrono::steady_clock::now();
   const auto limit = std::min<Duration>(settings_.core.election_timeout / 3, kAsideLimit);
-  {
-    std::unique_lock lock{mutex_};
-    if (!core_ || ending_) throw Failure{SY_AGAIN, "the plugin is not active"};
-    if (core_->halted()) throw Failure{SY_INTERNAL, disk_error_};
-    // Were another server elected in the pause, this one would be alone with that state.
-    if (calls_.restores()) {
-      throw Failure{
-          SY_BUSY, "a state is being restored: try again once a majority of the servers has it"};
-    }
-    refusing_ = true;
-    progress_.wait_until(lock, begun + limit / 2, [this] { return calls_.empty(); });
-  }
+  progress_.wait_until(lock, begun + limit / 2, [this] { return calls_.empty(); });
+  lock.unlock();
   const auto left = std::make_shared<bool>(false);
   leave([this, left] {
-    const std::lock_guard lock{mutex_};
+    const std::lock_guard told{mutex_};
     *left = true;
     progress_.notify_all();
   });
-  std::unique_lock lock{mutex_};
+  lock.lock();
   // The state machine is told nothing in the pause, and would answer as the leader's meanwhile.
   progress_.wait_until(lock, begun + limit, [&] {
     return *left && !(leadership_ && machine_usable() && machine_placed_);

@@ -211,6 +211,7 @@ protected:
     settings.log.segment_bytes = 65536;
     // These run on the machine's clock and its disk, which may both stand still.
     settings.write_limit = settings.quiet_limit = settings.sync_limit = std::chrono::minutes{1};
+    settings.commands_limit = std::chrono::minutes{1};
     settings.apply_limit = std::chrono::minutes{5};
     return settings;
   }

@@ -865,6 +865,50 @@ TEST_F(RaftTrouble, IsNotReplacedWhileAStateIsOnItsWay) {
       testing::ThrowsMessage<Failure>(testing::HasSubstr("is being restored")));
 }
 
+/// Its state machine is slow with "b", and a hand-over has been refused for that.
+class RaftBehindWithACommand : public RaftTrouble {
+protected:
+  void SetUp() override {
+    auto impatient = settings();
+    impatient.commands_limit = 0s;
+    impatient.core.election_timeout = 60ms;
+    lead_an_agreeable_one(impatient);
+    slow = refused_for("b");
+  }
+
+  ~RaftBehindWithACommand() override { one.dawdles = false; }
+
+  std::future<Ended> refused_for(const std::string& command) {
+    one.dawdles = true;
+    auto ended = begin_call(Call::Propose{command, {}});
+    EXPECT_THAT(
+        [&] { node->step_aside(); },
+        testing::ThrowsMessage<Failure>(testing::HasSubstr("commands are still under way")));
+    return ended;
+  }
+
+  std::future<Ended> slow;
+};
+
+TEST_F(RaftBehindWithACommand, AnswersItAndGoesOn) {
+  one.dawdles = false;
+  EXPECT_EQ(slow.get().result, "2");
+  EXPECT_EQ(apply("c"), "3");
+}
+
+TEST_F(RaftBehindWithACommand, GivesItUpWhenNothingIsAppliedUntilTheNextTry) {
+  node->step_aside();
+  static_cast<void>(node->quiet());
+  node->let_go();
+  EXPECT_THAT(slow.get().error, testing::HasSubstr("unknown"));
+}
+
+TEST_F(RaftBehindWithACommand, RefusesAgainWhileItGetsOn) {
+  one.dawdles = false;
+  EXPECT_EQ(slow.get().result, "2");
+  slow = refused_for("c");
+}
+
 TEST_F(RaftTrouble, HandsOverHoweverManyCallsWait) {
   auto few = settings();
   few.core.calls_max = 1;
