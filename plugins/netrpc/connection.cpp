@@ -121,8 +121,8 @@ void Connection::written(void* self, sy_status status, std::size_t) {
   connection.end_turn();
 }
 
+// Also when the peer has ended: the host tells the heir so once more.
 void Connection::pass_on() {
-  if (peer_ended_) return stay();
   if (queued() > 0) return;
   const auto state = at_rest();
   if (!state) return;

@@ -124,6 +124,15 @@ class Succession(unittest.TestCase):
         self.assertEqual(wire.read_to_end(connection), wire.response(2, LATER))
         self.assert_alone_with(0)
 
+    def test_what_it_has_asked_behind_that_is_answered_by_the_heir(self):
+        self.serve()
+        connection = self.dial()
+        wire.call(connection, wire.request(1) + wire.request(2, LATER) + wire.request(3), wire.response(1), bytes([wire.RPC]))
+        connection.shutdown(socket.SHUT_WR)
+        self.swap()
+        self.assertEqual(wire.read_to_end(connection), wire.response(2, LATER) + wire.response(3))
+        self.assert_alone_with(0)
+
     def test_a_session_that_never_comes_to_rest_is_ended(self):
         self.serve(plugins={"netrpc": {"library": "netrpc.so", "config": {"request_timeout": "500ms"}}}, limits={"drain_timeout": "600s"})
         connection, ping = self.dial(), wire.frame(wire.PING, wire.SYN, 0, 7)
