@@ -25,6 +25,9 @@
 namespace switchyard::catalog {
 namespace {
 
+// They answer short reads that were held, and another plugin may keep one with its answer.
+constexpr std::size_t kClusterThreads = 2;
+
 // How long those who wait for something new are answered when it leaves.
 constexpr std::chrono::seconds kAnswersLimit{5};
 
@@ -128,7 +131,8 @@ Server::Server(const Host& host, Config config)
           },
           [this](CallPointer call, bool blocks) { held_calls_.take(std::move(call), blocks); },
           watches_,
-          workers_,
+          query_workers_,
+          watch_workers_,
           metrics_},
       observers_{host, watches_, observer_worker_, [this]() -> std::optional<std::uint64_t> {
                    const auto machine = this->machine();
@@ -136,7 +140,9 @@ Server::Server(const Host& host, Config config)
                  }} {}
 
 void Server::open() {
-  workers_.start(host_, "catalog-query", config_.query_threads);
+  workers_.start(host_, "catalog-cluster", kClusterThreads);
+  query_workers_.start(host_, "catalog-query", config_.query_threads);
+  watch_workers_.start(host_, "catalog-watch", config_.query_threads);
   name_worker_.start(host_, "catalog-dns", 1);
   observer_worker_.start(host_, "catalog-tell", 1);
   closing_states_.close(kLastReadersLimit);
@@ -233,7 +239,9 @@ void Server::close() {
   peers_.stop();
   name_worker_.end();
   observer_worker_.end();
-  workers_.end();
+  workers_.end(); // before those to whom it gives what was held
+  query_workers_.end();
+  watch_workers_.end();
   // A command that another version has taken over is answered once that has applied it.
   const bool answered = outstanding_.wait(until - Workers::Clock::now());
   router_.cancel_all();       // what raft has not taken is held

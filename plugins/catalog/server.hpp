@@ -124,7 +124,15 @@ public:
 
   [[nodiscard]] Observers& observers() noexcept { return observers_; }
 
+  /// For what is short. A new leader catches up and held calls go on by these, so no long read may
+  /// stand before them.
   [[nodiscard]] Workers& workers() noexcept { return workers_; }
+
+  /// For what may read long.
+  [[nodiscard]] Workers& query_workers() noexcept { return query_workers_; }
+
+  /// For blocking queries and subscriptions, of which one write may wake thousands.
+  [[nodiscard]] Workers& watch_workers() noexcept { return watch_workers_; }
 
   /// For DNS, which anybody may ask, and whose one question may read thousands of instances.
   [[nodiscard]] Workers& name_worker() noexcept { return name_worker_; }
@@ -151,6 +159,8 @@ private:
   Watches watches_;
   LockDelays lock_delays_;
   Workers workers_;
+  Workers query_workers_;
+  Workers watch_workers_;
   Workers name_worker_;
   Workers observer_worker_; ///< runs the code of other plugins, which no query is to wait for
   ClosingStates closing_states_{workers_};

@@ -23,7 +23,7 @@ from catalog_nodes import CLIENT, LIMIT, SOAK, Clustered  # first: it says where
 import wire
 from callers import Callers
 from certificates import Authority, client_context
-from process import freeze
+from process import freeze, held
 from raft_nodes import until
 from server import BINARY, command, configuration
 from swap import VERSIONS
@@ -161,6 +161,28 @@ class Catalog(Clustered):
         self.assertEqual(backups.ask(member.at, backups.ask(member.at)[1], Op=backups.RESTORE)[0]["Error"], b"")
         member.server.wait_for_line("a snapshot has replaced the state")
         return member, state
+
+    def test_watches_keep_neither_a_new_leader_nor_another_read_waiting(self):
+        (member,) = self.cluster(1, catalog={"query_threads": 1})
+        until(member.serves, "a leader")
+        speaker, web = self.speaker(member), {"ServiceName": "web"}
+        watch = pack(web | {"MinQueryIndex": speaker.ask("Health.ServiceNodes", web)["Index"]})
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            with held(member.server.pid, "catalog-watch"):
+                waits = pool.submit(self.speaker(member).call, "Health.ServiceNodes", watch)
+                until(lambda: member.server.metrics()["switchyard_catalog_blocking_queries"] == 1, "it waits")
+                command("plugin", "swap", "raft", "--socket", member.server.socket)
+                speaker.ask("Catalog.Register", {"Node": "n1", "Address": "127.0.0.1", "Service": {"Service": "web"}})
+                self.assertEqual(len(speaker.ask("Health.ServiceNodes", web)["Nodes"]), 1)
+                self.assertFalse(waits.done())
+            self.assertEqual(len(waits.result()[1]["Nodes"]), 1)
+
+    def test_nor_do_long_reads_keep_a_new_leader_waiting(self):
+        (member,) = self.cluster(1, catalog={"query_threads": 1})
+        until(member.serves, "a leader")
+        with held(member.server.pid, "catalog-query"):
+            command("plugin", "swap", "raft", "--socket", member.server.socket)
+            self.assertTrue(self.speaker(member).ask("KVS.Apply", {"Op": "cas", "DirEnt": {"Key": "new"}}))
 
     def test_a_replaced_state_is_closed_for_a_swap(self):
         member, state = self.restored_under_a_reader()

@@ -168,7 +168,7 @@ void propose(
     consul::ConfigEntryRequest& request,
     Router::Here here,
     Server::Finish finish) {
-  server.workers().post([&server, call, asked = std::move(request), here, finish]() mutable {
+  server.query_workers().post([&server, call, asked = std::move(request), here, finish]() mutable {
     try {
       judge_and_propose(server, call, asked, std::move(here), std::move(finish));
     } catch (const Failure& failure) {

@@ -84,7 +84,7 @@ subscribe_to(Server& server, Streams& streams, GrpcCall& call, SubscribeRequest 
   HealthView view{key_of(request), peer_of(request), connect, request.index()};
   Lookout lookout;
   for (;;) {
-    co_await server.workers().turn();
+    co_await server.watch_workers().turn();
     if (stream.over()) co_return stream.status();
     if (server.watches().replacements() != replacements)
       co_return GrpcStatus{SY_GRPC_ABORTED, kReplaced, {}};

@@ -50,15 +50,16 @@ void Queries::begin(
     const std::lock_guard armed{query->mutex}; // its time may be over at once
     metrics_.blocking_queries.add(1);
     query->replacements = watches_.replacements();
-    query->alarm =
-        workers_.at(Workers::Clock::now() + limit_of(options), [this, query] { run(query, true); });
+    query->alarm = watch_workers_.at(
+        Workers::Clock::now() + limit_of(options), [this, query] { run(query, true); });
     const std::lock_guard lock{mutex_};
     waiting_[query->id] = query;
     announced_.erase(query->id);
   }
   const bool last = query->above == 0 || query->call->hurried();
   if (first == First::Here) return run(query, last);
-  workers_.post([this, query, last] { run(query, last); });
+  auto& workers = query->above == 0 ? query_workers_ : watch_workers_;
+  workers.post([this, query, last] { run(query, last); });
 }
 
 void Queries::announce(const CallPointer& call) {
@@ -91,7 +92,9 @@ void Queries::run(const QueryPointer& query, bool last) {
         query->call->reply(body);
         return finish(*query);
       }
-      const auto changed = [this, query] { workers_.post([this, query] { run(query, false); }); };
+      const auto changed = [this, query] {
+        watch_workers_.post([this, query] { run(query, false); });
+      };
       if (query->lookout.wait(watches_, std::move(interest), read_at, changed)) return;
     }
   } catch (const std::exception& error) {
@@ -112,7 +115,7 @@ void Queries::finish(Query& query) {
   query.lookout = {};
   if (query.above == 0) return;
   metrics_.blocking_queries.add(-1);
-  workers_.cancel(query.alarm);
+  watch_workers_.cancel(query.alarm);
   const std::lock_guard lock{mutex_};
   // Once it is answered, another call may be where it was.
   const auto found = waiting_.find(query.id);
@@ -132,12 +135,12 @@ void Queries::cancel(const sy_netrpc_call* call) {
     }
     query = found->second;
   }
-  workers_.post([this, query] { run(query, true); });
+  watch_workers_.post([this, query] { run(query, true); });
 }
 
 void Queries::cancel_unless_stale() {
   for (const auto& query : waiting()) {
-    if (!query->stale) workers_.post([this, query] { run(query, true); });
+    if (!query->stale) watch_workers_.post([this, query] { run(query, true); });
   }
 }
 
@@ -172,10 +175,10 @@ void Queries::leave_all() {
   }
 }
 
-/// No worker waits for it: another may have it for long, and held calls need one to be passed on.
+/// No worker waits for it: another may have it for ever, and the swap may be undone.
 void Queries::end_when_free(const QueryPointer& query) {
   constexpr std::chrono::milliseconds kAgain{10};
-  workers_.at(Workers::Clock::now() + kAgain, [this, query] {
+  watch_workers_.at(Workers::Clock::now() + kAgain, [this, query] {
     const bool free = std::unique_lock{query->mutex, std::try_to_lock}.owns_lock();
     free ? run(query, true) : end_when_free(query);
   });

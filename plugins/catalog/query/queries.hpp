@@ -31,12 +31,19 @@ public:
   using Evaluate = std::function<std::uint64_t(
       WhileOpen& state, Interest& interest, std::uint64_t above, std::vector<std::byte>& out)>;
 
-  /// All outlive this.
-  Queries(State state, Hold hold, Watches& watches, Workers& workers, const Metrics& metrics)
+  /// `watch_workers` evaluate the queries that block, `query_workers` the others. All outlive this.
+  Queries(
+      State state,
+      Hold hold,
+      Watches& watches,
+      Workers& query_workers,
+      Workers& watch_workers,
+      const Metrics& metrics)
       : state_{std::move(state)},
         hold_{std::move(hold)},
         watches_{watches},
-        workers_{workers},
+        query_workers_{query_workers},
+        watch_workers_{watch_workers},
         metrics_{metrics} {}
 
   /// Answers `call`, at once or when the index of the answer is above options.min_query_index, or
@@ -74,7 +81,8 @@ private:
   const State state_;
   const Hold hold_;
   Watches& watches_;
-  Workers& workers_;
+  Workers& query_workers_;
+  Workers& watch_workers_;
   const Metrics& metrics_;
   std::mutex mutex_;
   std::unordered_map<const sy_netrpc_call*, QueryPointer> waiting_;
