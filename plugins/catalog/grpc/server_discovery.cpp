@@ -28,16 +28,16 @@ std::string host_of(std::string_view address) {
 }
 
 /// Where other datacenters reach a server, if its node says so.
-std::string wan_address_of(const Server& server, const std::string& id) {
-  const auto machine = server.machine();
-  if (!machine) return {};
-  const auto node = nodes::get(*machine->snapshot(), server.name_of(id));
+std::string wan_address_of(const Reader& state, const std::string& id) {
+  auto node = nodes::get_by_id(state, id);
+  if (!node) node = nodes::get(state, id);
   if (!node || !node->tagged_addresses) return {};
   const auto found = node->tagged_addresses->find("wan");
   return found == node->tagged_addresses->end() ? std::string{} : found->second;
 }
 
-/// The voters, by id; their versions are not known here. No servers before raft says any.
+/// The voters, by id; their versions are not known here. No servers before raft says any, nor
+/// for `wan` while the state is closed: theirs would be the wrong addresses.
 WatchServersResponse servers_of(const Server& server, bool wan) {
   std::vector<std::pair<std::string, std::string>> voters;
   static_cast<void>(server.raft().state([&](const sy_raft_state& state) {
@@ -46,8 +46,10 @@ WatchServersResponse servers_of(const Server& server, bool wan) {
   }));
   std::ranges::sort(voters);
   WatchServersResponse response;
+  const auto machine = server.machine();
+  if (wan && !machine) return response;
   for (const auto& [id, address] : voters) {
-    const auto other = wan ? wan_address_of(server, id) : std::string{};
+    const auto other = wan ? wan_address_of(*machine->snapshot(), id) : std::string{};
     auto& found = *response.add_servers();
     found.set_id(id);
     found.set_address(other.empty() ? address : other);
