@@ -107,25 +107,33 @@ class Swap(unittest.TestCase):
             if not SANITIZED:  # a busy machine may lose one or two for their time
                 self.assertLessEqual(int(cluster.leader().state()["term"]), first + 10 + 2)
 
+    def swap_while_the_others_stand_still(self, cluster):
+        """The leader's pause, in ms."""
+        leader = cluster.leader()
+        term = int(leader.state()["term"])
+        others = [node for node in cluster.nodes if node is not leader]
+        for node in others:
+            pause(node)
+        try:
+            answer = self.swap(leader, "raft", self.version("raft"))
+        finally:
+            for node in others:
+                resume(node)
+        until(lambda: int(cluster.leader().state()["term"]) > term, "the next term")
+        return answer["pause_us"] / 1000
+
     def test_nobody_takes_the_leadership_over(self):
-        """The others stand still: the old one waits a bounded time, and the new one asks for their votes."""
+        """The old one waits a bounded time, and the new one asks for votes. Commands wait until the lease has run out."""
         with self.cluster() as cluster:
+            cluster.settle()
+            idle = self.swap_while_the_others_stand_still(cluster)
+            if not SANITIZED:
+                self.assertLess(idle, HEARTBEAT)
             with Load(cluster.nodes) as load:
-                leader = cluster.leader()
-                term = int(leader.state()["term"])
-                others = [node for node in cluster.nodes if node is not leader]
-                for node in others:
-                    pause(node)
-                try:
-                    answer = self.swap(leader, "raft", self.version("raft"))
-                finally:
-                    for node in others:
-                        resume(node)
-                if not SANITIZED:
-                    self.assertLess(answer["pause_us"] / 1000, HEARTBEAT)
                 load.goes_on()
-                self.assertGreater(int(cluster.leader().state()["term"]), term)
-            print(f"nobody took over: pause {answer['pause_us'] / 1000:.0f} ms", flush=True)
+                loaded = self.swap_while_the_others_stand_still(cluster)
+                load.goes_on()
+            print(f"nobody took over: pause {idle:.0f} ms, with commands {loaded:.0f} ms", flush=True)
             self.check(cluster, load)
 
     def test_after_large_commands(self):

@@ -30,8 +30,8 @@ struct NodeSettings {
   std::uint64_t entry_bytes_max = 64U << 20;
   std::chrono::nanoseconds write_limit = std::chrono::seconds{10}; ///< then the disk stands still
   std::chrono::nanoseconds apply_limit = std::chrono::seconds{30}; ///< and another plugin's code
-  /// How long step_aside() waits for commands to be applied; their callers' next ones wait too.
-  std::chrono::nanoseconds commands_limit = std::chrono::seconds{2};
+  /// How long step_aside() waits for commands to be applied: the host's default for the pause.
+  std::chrono::nanoseconds commands_limit = std::chrono::seconds{1};
   /// How long quiet() waits for the disk and for other plugins; the host waits for 10 s.
   std::chrono::nanoseconds quiet_limit = std::chrono::seconds{4};
   /// Of one sync before a hand-over: opening the directory takes some six, within those 10 s too.
@@ -394,9 +394,8 @@ private:
   bool home_posted_ = false;
 
   Calls calls_;
-  std::vector<CallId> new_calls_; ///< not yet with the core
-  /// What was applied when a hand-over was last refused for commands that were under way.
-  std::optional<std::uint64_t> refused_at_;
+  std::vector<CallId> new_calls_;  ///< not yet with the core
+  Time gives_commands_up_until_{}; ///< to a hand-over, as one has been refused for them
 
   // What is to be written.
   WriteId wanted_ = 0;

@@ -8,9 +8,12 @@
 namespace switchyard::raft {
 namespace {
 
-/// How long calls and the transfer of the leadership may take, besides a third of an election: the
-/// host has a limit of its own for the pause, of 1 s.
+/// How long calls other than commands and the transfer of the leadership may take, besides a third
+/// of an election: the host has a limit of its own for the pause, of 1 s.
 constexpr std::chrono::milliseconds kAsideLimit{500};
+
+/// Who asks again so soon after a refusal means it.
+constexpr std::chrono::minutes kInsisting{1};
 
 [[noreturn]] void refuse(const std::string& what) {
   throw Failure{SY_INVALID, "the data directory is not what was handed over: " + what};
@@ -55,18 +58,18 @@ void Node::try_disk() {
 }
 
 /// Who has proposed one would not learn what has become of it. Throws Failure when they take too
-/// long, and takes calls again; but a version that applies nothing must still be replaceable.
+/// long, and takes calls again; but not twice in a row, for a version that is slow has to be
+/// replaceable.
 void Node::wait_for_commands(std::unique_lock<std::mutex>& lock) {
-  if (!machine_usable() || refused_at_ == applied_) return;
-  if (progress_.wait_for(
-          lock, settings_.commands_limit, [this] { return !calls_.any<Call::Propose>(); }))
-    return;
+  if (now() < gives_commands_up_until_) return;
+  const auto over = [this] { return !calls_.any<Call::Propose>() || !machine_usable(); };
+  if (progress_.wait_for(lock, settings_.commands_limit, over)) return;
   refusing_ = false;
-  refused_at_ = applied_;
+  gives_commands_up_until_ = now() + kInsisting;
   throw Failure{
       SY_BUSY,
-      "commands are still under way, whose outcome nobody would know: try again, which gives them "
-      "up if nothing has been applied by then"};
+      "commands are still under way, whose outcome nobody would know: try later, or again within a "
+      "minute to give them up"};
 }
 
 /// Calls that wait come first: what they ask for is then certain to be done, and known to be. Those

@@ -865,48 +865,66 @@ TEST_F(RaftTrouble, IsNotReplacedWhileAStateIsOnItsWay) {
       testing::ThrowsMessage<Failure>(testing::HasSubstr("is being restored")));
 }
 
-/// Its state machine is slow with "b", and a hand-over has been refused for that.
+/// Its state machine is slow with a command.
 class RaftBehindWithACommand : public RaftTrouble {
 protected:
-  void SetUp() override {
-    auto impatient = settings();
-    impatient.commands_limit = 0s;
-    impatient.core.election_timeout = 60ms;
-    lead_an_agreeable_one(impatient);
-    slow = refused_for("b");
-  }
-
   ~RaftBehindWithACommand() override { one.dawdles = false; }
 
-  std::future<Ended> refused_for(const std::string& command) {
+  void fall_behind(std::chrono::nanoseconds commands_limit) {
+    auto with = settings();
+    with.commands_limit = commands_limit;
+    with.core.election_timeout = 60ms;
+    lead_an_agreeable_one(with);
+    one.applies = false;
     one.dawdles = true;
-    auto ended = begin_call(Call::Propose{command, {}});
+    slow = begin_call(Call::Propose{"b", {}});
+    ASSERT_TRUE(comes([&] { return one.applies.load(); }));
+  }
+
+  void expect_refusal() {
     EXPECT_THAT(
         [&] { node->step_aside(); },
         testing::ThrowsMessage<Failure>(testing::HasSubstr("commands are still under way")));
-    return ended;
   }
 
   std::future<Ended> slow;
 };
 
-TEST_F(RaftBehindWithACommand, AnswersItAndGoesOn) {
+TEST_F(RaftBehindWithACommand, StepsAsideOnceItIsApplied) {
+  fall_behind(2min);
+  auto aside = std::async(std::launch::async, [&] { node->step_aside(); });
+  const sy_raft_done unheard = [](void*, sy_status, std::uint64_t, sy_bytes, const sy_error*) {};
+  EXPECT_TRUE(comes([&] {
+    return node->call({Call::Verify{}, node->now() + 1h, unheard, nullptr}) == SY_CANCELLED;
+  }));
+  one.dawdles = false;
+  EXPECT_EQ(aside.wait_for(1min), std::future_status::ready);
+  EXPECT_NO_THROW(aside.get());
+  EXPECT_EQ(slow.get().result, "2");
+}
+
+TEST_F(RaftBehindWithACommand, RefusesAHandOverAndGoesOn) {
+  fall_behind(0s);
+  expect_refusal();
   one.dawdles = false;
   EXPECT_EQ(slow.get().result, "2");
   EXPECT_EQ(apply("c"), "3");
 }
 
-TEST_F(RaftBehindWithACommand, GivesItUpWhenNothingIsAppliedUntilTheNextTry) {
+TEST_F(RaftBehindWithACommand, GivesItUpToWhoInsists) {
+  fall_behind(0s);
+  expect_refusal();
   node->step_aside();
   static_cast<void>(node->quiet());
   node->let_go();
   EXPECT_THAT(slow.get().error, testing::HasSubstr("unknown"));
 }
 
-TEST_F(RaftBehindWithACommand, RefusesAgainWhileItGetsOn) {
-  one.dawdles = false;
-  EXPECT_EQ(slow.get().result, "2");
-  slow = refused_for("c");
+TEST_F(RaftBehindWithACommand, RefusesAgainAMinuteLater) {
+  fall_behind(0s);
+  expect_refusal();
+  host.advance(60 * kSecond);
+  expect_refusal();
 }
 
 TEST_F(RaftTrouble, HandsOverHoweverManyCallsWait) {
