@@ -40,7 +40,7 @@ struct Config {
   /// Port of 127.0.0.1 at which whoever plays this server's gossip takes events; 0: nobody does.
   std::uint32_t gossip_rpc_port = 0;
 
-  /// Threads that read what is long.
+  /// Threads that read what is long; blocking queries and subscriptions have as many more.
   std::uint32_t query_threads = 2;
 };
 
