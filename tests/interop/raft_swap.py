@@ -119,6 +119,8 @@ class Swap(unittest.TestCase):
         finally:
             for node in others:
                 resume(node)
+        if not SANITIZED:
+            self.assertLess(answer["pause_us"] / 1000, HEARTBEAT)
         until(lambda: int(cluster.leader().state()["term"]) > term, "the next term")
         return answer["pause_us"] / 1000
 
@@ -127,8 +129,6 @@ class Swap(unittest.TestCase):
         with self.cluster() as cluster:
             cluster.settle()
             idle = self.swap_while_the_others_stand_still(cluster)
-            if not SANITIZED:
-                self.assertLess(idle, HEARTBEAT)
             with Load(cluster.nodes) as load:
                 load.goes_on()
                 loaded = self.swap_while_the_others_stand_still(cluster)
