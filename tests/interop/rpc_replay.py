@@ -183,11 +183,11 @@ def node_of_the_server(address):
     register(address, joined | {"Service": {"Service": "consul", "Port": address[1], "Meta": tags}}, synced)
 
 
-def ours(directory, name="s1", ip=stage.IP, **catalog):
-    """A server with a node of its own, as the gossip would have it."""
+def ours(directory, name="s1", ip=stage.IP, more=(), **catalog):
+    """A server with a node of its own, as the gossip would have it, and with `more` plugins."""
     [port] = consul.free_ports(ip, 1)
     founder = {"node": name, "address": f"{ip}:{port}"}
-    plugins = stage.Ours.plugins(founder, [founder], pathlib.Path(directory), **catalog)
+    plugins = stage.Ours.plugins(founder, [founder], pathlib.Path(directory), **catalog) | dict(more)
     return Server(listeners=[{"name": "server", "address": founder["address"]}], plugins=plugins)
 
 
