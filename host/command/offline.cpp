@@ -62,6 +62,18 @@ in_window(const HostConfig& host, std::vector<std::string>& warnings, const std:
   return std::ranges::any_of(list(said, "generations"), is_warm) ? text(said, "sha256") : "";
 }
 
+/// As a server says it of them, by name.
+boost::json::object in_place(const SwapRecords& records, const Config& started) {
+  boost::json::object all;
+  for (const auto& plugin : started.plugins) {
+    if (plugin.swapped.empty()) continue;
+    auto said = records.describe(plugin.name);
+    said.erase("on_trial"); // no trial outlives its server
+    all[plugin.name] = std::move(said);
+  }
+  return all;
+}
+
 } // namespace
 
 Forecast forecast(const Config& config) {
@@ -101,26 +113,29 @@ Forecast forecast(const Config& config) {
   warn(records->suppose_committed(std::bind_front(in_window, config.host, std::ref(warnings))));
   warn(records->overlay(started));
   warn(records->remove_others(started));
+  auto swapped = in_place(*records, started);
   if (auto back = records->steps_back(started); !back.empty())
-    return {std::move(back), std::move(warnings)};
+    return {std::move(back), std::move(warnings), std::move(swapped)};
   if (started.plugins == config.plugins) return {std::move(configured), std::move(warnings)};
   auto problems = check_plugins(started);
   records->add_way_out(started, problems);
   for (const auto& problem : configured)
     warnings.push_back("without what plugin swap has brought: " + problem);
-  return {std::move(problems), std::move(warnings)};
+  return {std::move(problems), std::move(warnings), std::move(swapped)};
 }
 
 boost::json::array plugins_offline(const Config& config) {
-  const auto sentences = forecast(config).problems;
+  const auto next = forecast(config);
   boost::json::array plugins;
   for (const auto& plugin : config.plugins) {
-    plugins.push_back(boost::json::object{
+    boost::json::object said{
         {"name", plugin.name},
         {"state", "not running"},
-        {"why", why(plugin.name, sentences)},
+        {"why", why(plugin.name, next.problems)},
         {"library", plugin.library},
-        {"isolation", plugin.isolation == Isolation::Process ? "process" : "none"}});
+        {"isolation", plugin.isolation == Isolation::Process ? "process" : "none"}};
+    if (const auto* swapped = next.swapped.if_contains(plugin.name)) said["swapped"] = *swapped;
+    plugins.push_back(std::move(said));
   }
   return plugins;
 }

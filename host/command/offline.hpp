@@ -4,6 +4,7 @@
 #include <host/config/config.hpp>
 
 #include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
 
 #include <functional>
 #include <string>
@@ -15,6 +16,7 @@ namespace switchyard::host {
 struct Forecast {
   std::vector<std::string> problems; ///< that keep a server from taking all plugins
   std::vector<std::string> warnings;
+  boost::json::object swapped{}; ///< by plugin, what is started in the place of its library
 };
 
 /// Tries the plugins that the next start would take: those of `config`, or in their place what
@@ -23,7 +25,8 @@ struct Forecast {
 [[nodiscard]] Forecast forecast(const Config& config);
 
 /// What can be said of the plugins of `config` while no server runs: name, library, the state "not
-/// running" and, where the plugin would be refused, why. By forecast().
+/// running", what is started in its place and, where the plugin would be refused, why. By
+/// forecast().
 [[nodiscard]] boost::json::array plugins_offline(const Config& config);
 
 /// Runs a `command` that calls one of these, so that no copy of a plugin stays in TMPDIR when it is
