@@ -367,6 +367,10 @@ constexpr std::array kSentences{
         "has no version to go back to: the copy of {} is not what it was; swap to {} by name, if "
         "that is still there"},
     Sentence{
+        PinnedToAnother,
+        "the version before has sha256 {}, and the sha256 at {} pins another: take that out, "
+        "reload, and roll back then"},
+    Sentence{
         NothingToCallOff,
         "has no canary: \"switchyard plugin why {}\" says how its last swap has ended"},
     Sentence{

@@ -142,6 +142,7 @@ enum class RefusalCode : std::uint8_t {
   StepBack,
   Unrecorded,
   KeptChanged,
+  PinnedToAnother,
   NothingToCallOff,
   NoCanaryYet,
   SwappedAlready,

@@ -144,6 +144,8 @@ json::object Swap::take_back() {
     const auto number = std::to_string(warm->generation());
     return failure(refuse(NothingSoundBehind, name, {number, last_end(*warm)}).text);
   }
+  const auto* other = in_canary() ? plugin_.candidate() : plugin_.warm();
+  const bool same = other != nullptr && other->sha256() == plugin_.serving().sha256();
   happen(SwapEvent::TakenBack, refuse(TakenBack, name, {std::to_string(generation_)}));
   const auto& serving = plugin_.serving();
   json::object answer{
@@ -151,6 +153,7 @@ json::object Swap::take_back() {
       {"generation", serving.generation()},
       {"version", serving.manifest()->version},
       {"taken_back", generation_}};
+  if (same) warn(answer, "that swap had brought the same bytes, so no other version serves now");
   warn(answer, around_.records.unsaved());
   return answer;
 }

@@ -107,6 +107,10 @@ ControlReply Swaps::go_back(const Generations& plugin) {
   if (const auto& serving = plugin.serving();
       !undone.empty() && serving.state() == PluginState::Serving)
     return failure(refuse(TakenBackAlready, name, {undone, serving.manifest()->version}).text);
+  if (const auto& table = plugin.config(); !table.sha256.empty()) {
+    if (const auto kept = sha256_of(*before); kept && *kept != table.sha256)
+      return failure(refuse(PinnedToAnother, name, {*kept, around_.config.at(table.place)}).text);
+  }
   auto reply = swap(name, *before);
   // To where the operator has once come from is a swap as any other, and is watched.
   if (!reply.ended() && !around_.records.rolled_back(name)) current_.at(&plugin)->be_rollback();

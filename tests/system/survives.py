@@ -5,10 +5,11 @@ import hashlib
 import json
 import shutil
 import signal
+import subprocess
 import unittest
 
 from server import BINARY, PLUGINS, SANITIZED, command, configuration
-from process import Process, freeze, settles
+from process import START, Process, freeze, settles
 from versions import VersionCase
 
 
@@ -35,6 +36,9 @@ class Swapped(VersionCase):
         self.assertNotEqual(after, before)
         process.stop()
         self.other.unlink()
+        for words, said in (["why", "swapped"], f"swapped in   1.0.0 from {self.other}"), (["list"], "swapped (swapped)"):
+            offline = subprocess.run([BINARY, "plugin", *words, "--config", self.file], capture_output=True, text=True, timeout=START)
+            self.assertIn(said, offline.stdout)
 
         process = self.start()
         self.assertEqual(self.plugin()["sha256"], after)
@@ -89,6 +93,28 @@ class Swapped(VersionCase):
         self.assertRegex(self.ask("reload", expected=1), f"{self.good} has sha256 {after}, but .* sha256 says {before}")
         self.write(sha256=after)
         self.ask("reload")
+        process.stop()
+
+    def test_is_not_gone_back_to_against_a_pin(self):
+        process = self.start()
+        before = self.plugin()["sha256"]
+        self.write(library=self.other, sha256=hashlib.sha256(self.other.read_bytes()).hexdigest())
+        self.ask("reload")
+        refused = self.ask("plugin", "rollback", "swapped", expected=1)
+        self.assertRegex(refused, rf"the version before has sha256 {before}, and the sha256 at {self.file}:\d+ pins another: take that out")
+        self.write(library=self.other)
+        self.ask("reload")
+        self.ask("plugin", "rollback", "swapped")
+        self.assertEqual(self.plugin()["sha256"], before)
+        process.stop()
+
+    def test_is_said_to_stay_when_a_swap_to_the_same_bytes_is_taken_back(self):
+        self.window = "60s"
+        self.write()
+        process = self.start()
+        for file, same in (self.good, True), (self.other, False):
+            self.ask("plugin", "swap", "swapped", file)
+            self.assertEqual("had brought the same bytes" in self.ask("plugin", "rollback", "swapped"), same)
         process.stop()
 
     def test_hides_no_upgrade_once_a_start_has_found_it_installed(self):
