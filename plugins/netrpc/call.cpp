@@ -108,12 +108,17 @@ void Call::answer(Verdict verdict, sy_bytes content) {
   verdict_ = verdict;
   const auto bytes = view(content);
   content_.assign(bytes.begin(), bytes.end());
-  loop_.answered(*this);
+  auto& loop = loop_;
+  const bool is_read = repeatable_; // a write may be answered by the thread that applies the log
+  loop.backlog.add(std::ssize(bytes));
+  loop.answered(*this); // which may be gone then
+  if (is_read) loop.rest_after(bytes.size());
 }
 
 void Call::end() {
   std::unique_ptr<Call> call{this};
   auto& loop = loop_;
+  loop.backlog.add(-std::ssize(content_)); // what its conversation keeps is added again
   if (conversation_ != nullptr) {
     conversation_->take_answer(seq_, method_, verdict_, std::move(content_));
   }

@@ -274,7 +274,7 @@ void Conversation::send(std::span<const std::byte> bytes) {
   if (bytes.empty()) return;
   if (!outgoing_) begin_outgoing();
   outgoing_->bytes.insert(outgoing_->bytes.end(), bytes.begin(), bytes.end());
-  owner_.hold(0, static_cast<std::ptrdiff_t>(bytes.size()));
+  hold_output(static_cast<std::ptrdiff_t>(bytes.size()));
 }
 
 /// As send, of what may be long: it is kept as it is.
@@ -285,8 +285,13 @@ void Conversation::send_whole(std::vector<std::byte> bytes) {
   begin_outgoing();
   outgoing_->bytes = std::move(bytes);
   outgoing_->begin = written;
-  owner_.hold(0, static_cast<std::ptrdiff_t>(outgoing_->bytes.size() - written));
+  hold_output(static_cast<std::ptrdiff_t>(outgoing_->bytes.size() - written));
   shed(outgoing_->bytes, outgoing_->begin);
+}
+
+void Conversation::hold_output(std::ptrdiff_t bytes) {
+  owner_.hold(0, bytes);
+  loop_.backlog.add(bytes);
 }
 
 void Conversation::begin_outgoing() {
@@ -309,7 +314,7 @@ void Conversation::write_on() {
   auto& out = *outgoing_;
   const auto count = owner_.write(stream_, std::span{out.bytes}.subspan(out.begin));
   out.begin += count;
-  owner_.hold(0, -static_cast<std::ptrdiff_t>(count));
+  hold_output(-static_cast<std::ptrdiff_t>(count));
   if (out.begin < out.bytes.size()) {
     if (count > 0) moved();
     return shed(out.bytes, out.begin);
@@ -366,7 +371,7 @@ void Conversation::release_incoming() {
 
 void Conversation::release_outgoing() {
   if (!outgoing_) return;
-  owner_.hold(0, -static_cast<std::ptrdiff_t>(outgoing_->bytes.size() - outgoing_->begin));
+  hold_output(-static_cast<std::ptrdiff_t>(outgoing_->bytes.size() - outgoing_->begin));
   outgoing_.reset();
 }
 

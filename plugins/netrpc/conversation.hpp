@@ -120,6 +120,7 @@ private:
   void send(std::span<const std::byte> bytes);
   void send_whole(std::vector<std::byte> bytes);
   void send_header(std::uint64_t seq, std::string_view method);
+  void hold_output(std::ptrdiff_t bytes);
   void begin_outgoing();
   void moved();
   void look_at_outgoing(std::chrono::nanoseconds due);

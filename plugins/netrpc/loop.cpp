@@ -2,6 +2,7 @@
 
 #include <boost/assert.hpp>
 
+#include <thread>
 #include <utility>
 
 namespace switchyard::netrpc {
@@ -60,6 +61,7 @@ void Loop::answered(Call& call) {
     const std::lock_guard lock{answered_mutex_};
     first = answered_.empty();
     answered_.push_back(&call);
+    if (first) backlog.asked(Backlog::Clock::now());
   }
   if (!first || post(&Loop::take_answers, this)) return;
   // The host has given this plugin up.
@@ -68,12 +70,19 @@ void Loop::answered(Call& call) {
     stranded->strand();
 }
 
+void Loop::rest_after(std::size_t size) const {
+  const auto pause = backlog.pause(size, Backlog::Clock::now());
+  if (pause > pause.zero() && loops_.current(host.get()) == SY_NO_LOOP)
+    std::this_thread::sleep_for(pause);
+}
+
 void Loop::take_answers(void* self) {
   auto& loop = *static_cast<Loop*>(self);
   std::vector<Call*> answered;
   {
     const std::lock_guard lock{loop.answered_mutex_};
     answered.swap(loop.answered_);
+    loop.backlog.came();
   }
   loop.taking_answers_ = true;
   for (auto* call : answered)

@@ -4,6 +4,7 @@
 #include <switchyard/succession.hpp>
 #include <switchyard/visitors.hpp>
 
+#include <plugins/netrpc/backlog.hpp>
 #include <plugins/netrpc/call.hpp>
 #include <plugins/netrpc/config.hpp>
 #include <plugins/netrpc/connection.hpp>
@@ -78,6 +79,10 @@ public:
   /// thread.
   void answered(Call& call);
 
+  /// Sleeps for as long as the backlog asks after an answer of `size` bytes, unless this thread is
+  /// a loop. Any thread.
+  void rest_after(std::size_t size) const;
+
   /// While answers are taken: `connection` ends its turn after the last one.
   [[nodiscard]] bool defers_end_of_turn(Connection& connection);
 
@@ -105,6 +110,7 @@ public:
   const Succession succession;
   Deadlines deadlines;
   Count count;
+  Backlog backlog;
 
   /// The call whose endpoint function is running now: an answer from inside needs no detour.
   Call* calling = nullptr;

@@ -4,6 +4,7 @@
 
 #include <tests/proto/yamux/frames.hpp>
 
+#include <chrono>
 #include <malloc.h>
 
 namespace switchyard::netrpc::test {
@@ -523,6 +524,22 @@ TEST_F(NetrpcLimits, KeepsNoBufferForAConnectionThatHasItsAnswer) {
   }
   host.settle();
   EXPECT_LT(allocated() - before, 5 * kSize);
+}
+
+TEST_F(NetrpcLimits, SlowsDownWhoAnswersWhileAnotherPeerIsFarBehind) {
+  Endpoint endpoint;
+  offer("KVS.List", endpoint, SY_NETRPC_REPEATABLE);
+  const auto behind = open(kSingle);
+  behind.send(request(1, "KVS.List"));
+  reply(endpoint.take(), filler(20 << 20));
+  host.settle();
+  const auto client = open(kSingle);
+  client.send(request(1, "KVS.List"));
+  const auto held = endpoint.take();
+  const auto answer = filler(1'000'000);
+  const auto begin = std::chrono::steady_clock::now();
+  reply(held, answer);
+  EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds{30});
 }
 
 TEST_F(NetrpcLimits, OutlivesTenThousandStreamsOpenedAndReset) {
