@@ -17,10 +17,9 @@ sy_netrpc_invocation::sy_netrpc_invocation(
       destination_{
           request.tls,
           std::string{switchyard::view(request.address)},
-          std::string{switchyard::view(request.server_name)}},
-      method_{switchyard::view(request.method)},
-      blocks_{
+          std::string{switchyard::view(request.server_name)},
           SY_HAS(&request, sy_netrpc_request, flags) && (request.flags & SY_NETRPC_BLOCKS) != 0},
+      method_{switchyard::view(request.method)},
       done_{done},
       context_{context},
       due_{pool.loop().deadlines.now() + std::chrono::nanoseconds{request.timeout}},

@@ -22,6 +22,7 @@ struct Destination {
   sy_dial_tls tls;
   std::string address;
   std::string server_name;
+  bool blocks; ///< SY_NETRPC_BLOCKS: their answers come all at once, and would keep others waiting
 
   friend bool operator==(const Destination&, const Destination&) = default;
 };
@@ -67,7 +68,7 @@ public:
   [[nodiscard]] const std::string& method() const noexcept { return method_; }
 
   /// It has SY_NETRPC_BLOCKS.
-  [[nodiscard]] bool blocks() const noexcept { return blocks_; }
+  [[nodiscard]] bool blocks() const noexcept { return destination_.blocks; }
 
   /// The body; whoever sends it may take it away.
   std::vector<std::byte> body;
@@ -94,7 +95,6 @@ private:
   switchyard::netrpc::ClientPool& pool_;
   const switchyard::netrpc::Destination destination_;
   const std::string method_;
-  const bool blocks_;
   sy_netrpc_done done_; ///< null once called
   void* const context_;
   const std::chrono::nanoseconds due_;

@@ -575,7 +575,7 @@ TEST_F(NetrpcClient, FinishesItsCallsBeforeItIsDrained) {
   drained.wait();
 }
 
-TEST_F(NetrpcClient, DoesNotWaitForACallThatBlocks) {
+TEST_F(NetrpcClient, KeepsACallThatBlocksApartAndDoesNotWaitForIt) {
   auto blocking = to("127.0.0.1:8300", "Status.Ping");
   blocking.flags = SY_NETRPC_BLOCKS;
   auto older = blocking;
@@ -583,15 +583,19 @@ TEST_F(NetrpcClient, DoesNotWaitForACallThatBlocks) {
   Asked watch;
   Asked plain;
   call(watch, blocking);
+  auto watched = reach_test();
+  watched.receive(1, request(1, "Status.Ping").size());
   call(plain, older);
   auto server = reach_test();
-  server.receive(3, request(2, "Status.Ping").size());
+  server.receive(1, request(1, "Status.Ping").size());
   auto drained = drain();
   EXPECT_EQ(watch.outcome().status, SY_CANCELLED);
-  server.send(3, response(2, "Status.Ping"));
+  server.send(1, response(1, "Status.Ping"));
   EXPECT_EQ(plain.outcome().status, SY_OK);
-  server.read_to_end();
-  server.socket().close();
+  for (auto* each : {&watched, &server}) {
+    each->read_to_end();
+    each->socket().close();
+  }
   drained.wait();
 }
 
