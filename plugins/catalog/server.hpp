@@ -95,6 +95,8 @@ public:
 
   [[nodiscard]] const Config& config() const noexcept { return config_; }
 
+  [[nodiscard]] const Metrics& metrics() const noexcept { return metrics_; }
+
   [[nodiscard]] const Leadership& leadership() const noexcept { return leadership_; }
 
   [[nodiscard]] Leadership& leadership() noexcept { return leadership_; }

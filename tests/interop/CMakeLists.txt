@@ -89,6 +89,7 @@ set_property(TEST interop:catalog APPEND PROPERTY ENVIRONMENT INTEROP_STILL_DISK
 add_test(NAME interop:catalog_archive COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/catalog_archive.py --verbose)
 set_tests_properties(interop:catalog_archive PROPERTIES LABELS "interop;beside" TIMEOUT 900 ENVIRONMENT "${environment}")
 add_test(NAME interop:catalog_agents COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/catalog_agents.py --verbose)
+add_test(NAME interop:catalog_herds COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/catalog_herds.py --verbose)
 add_test(NAME interop:catalog_peers COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/catalog_peers.py --verbose)
 add_test(NAME interop:catalog_sessions COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/catalog_sessions.py --verbose)
 add_test(NAME interop:catalog_mixed COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/catalog_mixed.py --verbose)
@@ -96,7 +97,7 @@ set_tests_properties(interop:catalog_mixed PROPERTIES LABELS "interop;beside" TI
   "${environment};INTEROP_SERFAD=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_serfad")
 add_test(NAME interop:dialogues COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/dialogues.py)
 add_test(NAME interop:rpc_replay COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/rpc_replay.py)
-set_tests_properties(interop:catalog_agents interop:catalog_peers interop:catalog_sessions interop:dialogues interop:rpc_replay PROPERTIES LABELS "interop;beside" TIMEOUT 300 ENVIRONMENT "${environment}")
+set_tests_properties(interop:catalog_agents interop:catalog_herds interop:catalog_peers interop:catalog_sessions interop:dialogues interop:rpc_replay PROPERTIES LABELS "interop;beside" TIMEOUT 300 ENVIRONMENT "${environment}")
 set_property(TEST interop:rpc_replay APPEND PROPERTY ENVIRONMENT INTEROP_SERFAD=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/interop_serfad)
 
 # python3-grpcio is in Debian's python3, whatever other one comes first; npm brings the rest at the first run.

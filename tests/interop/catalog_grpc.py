@@ -66,7 +66,7 @@ class Services(unittest.TestCase):
         scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-grpc-")))
         [port] = free_ports("127.0.0.1", 1)
         self.founder = {"node": "s1", "address": f"127.0.0.1:{port}"}
-        plugins = stage.Ours.plugins(self.founder, [self.founder], scratch) | {"grpc": {"library": "grpc.so"}}
+        plugins = stage.Ours.plugins(self.founder, [self.founder], scratch, query_threads=1) | {"grpc": {"library": "grpc.so"}}
         listeners = [
             {"name": "server", "address": self.founder["address"]},
             {"name": "external", "address": "127.0.0.1:0", "protocol": "grpc.external"},
@@ -240,6 +240,31 @@ class Services(unittest.TestCase):
         self.assertGreater(gone.Index, changed.Index)
         self.assertEqual(gone.ServiceHealth.Op, 1)
         self.assertEqual(gone.ServiceHealth.CheckServiceNode.Service.ID, "web1")
+
+    def test_subscribers_that_are_woken_together_are_each_told_what_is_theirs(self):
+        names = ("web", "db")
+        herd = [(name, Events(self.internal, Key=name)) for name in names * 20]
+        for _, events in herd:
+            events.snapshot()
+        before = self.server.metrics()["switchyard_catalog_herd_reads_total"]
+        with held(self.server.pid, "catalog-watch"):
+            self.register(instance="web", Port=1)
+        for name, events in herd:
+            if name == "web":
+                self.assertEqual(events.next().ServiceHealth.CheckServiceNode.Service.Port, 1)
+        self.assertLess(self.server.metrics()["switchyard_catalog_herd_reads_total"] - before, 10)
+        for port in range(2, 21):
+            for name in names:
+                self.register(instance=name, name=name, Port=port)
+        for name, events in herd:
+            told = [(0, 0)]
+            while told[-1][1] < 20:
+                event = events.next()
+                service = event.ServiceHealth.CheckServiceNode.Service
+                self.assertEqual(service.ID, name)
+                told.append((event.Index, service.Port))
+            for column in zip(*told):
+                self.assertEqual(list(column), sorted(set(column)))
 
     def test_one_change_of_several_instances_is_one_event(self):
         self.register()

@@ -62,13 +62,15 @@ public:
       std::derived_from<Reply, consul::QueryMeta>
 
   void read(std::string_view method, Size size, Answer<Request, Reply> answer) {
-    add_read(method, Reading<Request, Reply>{answer, size, false});
+    const auto first = size == Size::Small ? Queries::First::Here : Queries::First::InHerd;
+    add_read(method, Reading<Request, Reply>{answer, first, false});
   }
 
   /// The same of one that never waits, whatever the request says, and whose index stays as it is.
+  /// Its answer is made for each caller: it may be shuffled.
   template <class Request, class Reply>
   void read_once(std::string_view method, Answer<Request, Reply> answer) {
-    add_read(method, Reading<Request, Reply>{answer, Size::Large, true});
+    add_read(method, Reading<Request, Reply>{answer, Queries::First::Worker, true});
   }
 
   template <class Request>
@@ -185,7 +187,7 @@ private:
   template <class Request, class Reply>
   struct Reading {
     Answer<Request, Reply> answer;
-    Size size;
+    Queries::First first;
     bool once;
   };
 
@@ -216,44 +218,41 @@ private:
   template <class Request, class Reply>
   Router::Here
   here_for(Terms terms, std::shared_ptr<const Request> request, Reading<Request, Reply> reading) {
-    return [this, terms = std::move(terms), request = std::move(request), reading](
-               CallPointer call) {
-      if (!server_.machine())
-        return server_.held_calls().take(std::move(call), request->min_query_index != 0);
-      auto then = [this, request, reading](CallPointer verified) {
-        const auto first =
-            reading.size == Size::Small ? Queries::First::Here : Queries::First::Worker;
-        server_.queries().begin(std::move(verified), *request, first, evaluate(request, reading));
-      };
-      if (!request->require_consistent) return then(std::move(call));
-      server_.verify(call, terms, here_for(terms, request, reading), std::move(then));
-    };
+    return
+        [this, terms = std::move(terms), request = std::move(request), reading](CallPointer call) {
+          if (!server_.machine())
+            return server_.held_calls().take(std::move(call), request->min_query_index != 0);
+          auto then = [this, request, reading](CallPointer verified) {
+            server_.queries().begin(
+                std::move(verified), *request, reading.first, evaluate(request, reading));
+          };
+          if (!request->require_consistent) return then(std::move(call));
+          server_.verify(call, terms, here_for(terms, request, reading), std::move(then));
+        };
   }
 
   template <class Request, class Reply>
   Queries::Evaluate
   evaluate(std::shared_ptr<const Request> shared, Reading<Request, Reply> reading) {
-    return [this, shared = std::move(shared), reading](
-               WhileOpen& state,
-               Interest& interest,
-               std::uint64_t above,
-               std::vector<std::byte>& out) {
-      const auto& request = *shared;
-      Reply reply;
-      if constexpr (requires { request.peer_name; }) {
-        read_at(state, request.peer_name, interest, [&](const Reader& own, Interest& of_own) {
-          reading.answer(own, request, of_own, reply);
-        });
-      } else {
-        reading.answer(state, request, interest, reply);
-      }
-      state.let_go();
-      if (!reading.once) reply.index = std::max<std::uint64_t>(reply.index, 1);
-      if (reply.index <= above && above != 0) return reply.index;
-      server_.leadership().describe(reply);
-      Body<Reply>::encode(reply, out);
-      return reply.index;
-    };
+    return
+        [this, shared = std::move(shared), reading](
+            WhileOpen& state, Interest& interest, Queries::Due due, std::vector<std::byte>& out) {
+          const auto& request = *shared;
+          Reply reply;
+          if constexpr (requires { request.peer_name; }) {
+            read_at(state, request.peer_name, interest, [&](const Reader& own, Interest& of_own) {
+              reading.answer(own, request, of_own, reply);
+            });
+          } else {
+            reading.answer(state, request, interest, reply);
+          }
+          state.let_go();
+          if (!reading.once) reply.index = std::max<std::uint64_t>(reply.index, 1);
+          if (!due(reply.index)) return reply.index;
+          server_.leadership().describe(reply);
+          Body<Reply>::encode(reply, out);
+          return reply.index;
+        };
   }
 
   /// Decodes the request first: one that does not decode is answered as Go would.

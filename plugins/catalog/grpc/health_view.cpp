@@ -32,6 +32,15 @@ subscribe::Event gone(
   return event;
 }
 
+Health::Mark mark_of(const consul::CheckServiceNode& instance) {
+  Health::Mark mark{std::max(instance.node->modify_index, instance.service->modify_index), 0};
+  if (!instance.checks) return mark;
+  for (const auto& check : *instance.checks)
+    mark.newest = std::max(mark.newest, check.modify_index);
+  mark.checks = instance.checks->size();
+  return mark;
+}
+
 } // namespace
 
 HealthView::HealthView(std::string name, std::string peer, bool connect, std::uint64_t index)
@@ -41,16 +50,13 @@ HealthView::HealthView(std::string name, std::string peer, bool connect, std::ui
   request_.connect = connect;
 }
 
-HealthView::Mark HealthView::mark_of(const consul::CheckServiceNode& instance) {
-  Mark mark{std::max(instance.node->modify_index, instance.service->modify_index), 0};
-  if (!instance.checks) return mark;
-  for (const auto& check : *instance.checks)
-    mark.newest = std::max(mark.newest, check.modify_index);
-  mark.checks = instance.checks->size();
-  return mark;
+std::string HealthView::question() const {
+  return std::to_string(request_.peer_name.size()) + (request_.connect ? '+' : ' ') +
+         request_.peer_name + request_.service_name;
 }
 
-HealthView::Events HealthView::advance(const WhileOpen& state, Interest& interest) {
+Health HealthView::read(const WhileOpen& state) const {
+  Interest interest;
   consul::IndexedCheckServiceNodes health;
   read_at(state, request_.peer_name, interest, [&](const Reader& own, Interest& of_own) {
     service_nodes(own, request_, of_own, health);
@@ -65,23 +71,31 @@ HealthView::Events HealthView::advance(const WhileOpen& state, Interest& interes
       of_own.keys.push_back(index_key(renamed));
     }
   });
-  const auto index = std::max<std::uint64_t>(health.index, 1);
-  const auto instances = std::move(health.nodes).value_or(std::vector<consul::CheckServiceNode>{});
-  Marks marks;
+  auto instances = std::move(health.nodes).value_or(std::vector<consul::CheckServiceNode>{});
+  Health::Marks marks;
   for (const auto& instance : instances)
     marks[{instance.node->node, instance.service->id}] = mark_of(instance);
+  return {
+      .read_at = state.index(),
+      .index = std::max<std::uint64_t>(health.index, 1),
+      .interest = std::move(interest),
+      .instances = std::move(instances),
+      .marks = std::make_shared<const Health::Marks>(std::move(marks))};
+}
+
+HealthView::Events HealthView::advance(const Health& health) {
+  const auto index = health.index;
   Events events;
-  if (begun_) {
-    events = changes(instances, marks);
+  if (marks_) {
+    events = changes(health);
     if (events.empty()) return events;
     // The index of what is left may be lower when something went, that of a stream never is.
-    index_ = index > index_ ? index : state.index();
+    index_ = index > index_ ? index : health.read_at;
   } else if (index != index_ || request_.connect) { // of proxies that have gone it says nothing
-    events = snapshot(instances);
+    events = snapshot(health);
     index_ = index;
   }
-  begun_ = true;
-  marks_ = std::move(marks);
+  marks_ = health.marks;
   for (auto& event : events) {
     if (!event.newsnapshottofollow()) event.set_index(index_);
     if (!event.has_eventbatch()) continue;
@@ -91,26 +105,25 @@ HealthView::Events HealthView::advance(const WhileOpen& state, Interest& interes
   return events;
 }
 
-HealthView::Events
-HealthView::snapshot(const std::vector<consul::CheckServiceNode>& instances) const {
+HealthView::Events HealthView::snapshot(const Health& health) const {
   Events events;
   if (index_ != 0) events.emplace_back().set_newsnapshottofollow(true);
-  std::ranges::transform(instances, std::back_inserter(events), registered);
+  std::ranges::transform(health.instances, std::back_inserter(events), registered);
   events.emplace_back().set_endofsnapshot(true);
   return events;
 }
 
 /// One event, whatever has changed: it is taken over as a whole.
-HealthView::Events HealthView::changes(
-    const std::vector<consul::CheckServiceNode>& instances, const Marks& marks) const {
+HealthView::Events HealthView::changes(const Health& health) const {
+  const auto& marks = *health.marks;
   Events events;
-  for (const auto& instance : instances) {
-    const Instance key{instance.node->node, instance.service->id};
-    const auto before = marks_.find(key);
-    if (before == marks_.end() || before->second != marks.at(key))
+  for (const auto& instance : health.instances) {
+    const Health::Instance key{instance.node->node, instance.service->id};
+    const auto before = marks_->find(key);
+    if (before == marks_->end() || before->second != marks.at(key))
       events.push_back(registered(instance));
   }
-  for (const auto& [key, _] : marks_)
+  for (const auto& [key, _] : *marks_)
     if (!marks.contains(key)) events.push_back(gone(key.first, key.second, request_));
   if (events.size() < 2) return events;
   subscribe::Event all;

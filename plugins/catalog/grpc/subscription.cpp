@@ -1,10 +1,12 @@
 #include <plugins/catalog/grpc/health_view.hpp>
 #include <plugins/catalog/grpc/services.hpp>
+#include <plugins/catalog/query/herds.hpp>
 
 #include <consul/subscribe.pb.h>
 
 #include <consul_subscribe.descriptors.h>
 #include <deque>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +15,7 @@ namespace switchyard::catalog {
 namespace {
 
 using subscribe::SubscribeRequest;
+using Subscribers = Herds<std::optional<Health>>; ///< none: the state was not open
 
 // Source: Consul's agents look for this one.
 constexpr const char* kReplaced =
@@ -48,28 +51,37 @@ std::optional<GrpcStatus> refusal(const Server& server, const SubscribeRequest& 
 
 /// What the subscriber has to be told now, and whether `signal` is given when there is more: there
 /// may be already. Encoded, they are a tenth as large, and a subscriber may be slow.
-std::pair<std::deque<std::string>, bool>
-look(Server& server, HealthView& view, const std::shared_ptr<Signal>& signal, Lookout& lookout) {
-  Interest interest;
-  HealthView::Events changes;
-  std::uint64_t index = 0;
-  const auto read = server.read([&](const WhileOpen& state) {
-    changes = view.advance(state, interest); // which changes the view when it has read all
-    index = state.index();
-  });
-  if (!read) return {};
+std::pair<std::deque<std::string>, bool> look(
+    Server& server,
+    std::shared_ptr<Subscribers::Herd> herd,
+    HealthView& view,
+    const std::shared_ptr<Signal>& signal,
+    Lookout& lookout) {
+  const auto read = [&] {
+    server.metrics().herd_reads.add(1);
+    std::optional<Health> health;
+    if (!server.read([&](const WhileOpen& state) { health = view.read(state); })) health.reset();
+    return health;
+  };
+  const auto result = herd->result(read, [](const auto& health) { return health.has_value(); });
+  if (!*result) return {};
+  const auto& health = **result;
   std::deque<std::string> events;
-  for (const auto& event : changes)
+  for (const auto& event : view.advance(health))
     events.push_back(event.SerializeAsString());
   const auto waits =
-      lookout.wait(server.watches(), std::move(interest), index, [signal] { signal->give(); });
+      lookout.wait(server.watches(), health.interest, health.read_at, [signal] { signal->give(); });
   return {std::move(events), waits};
 }
 
 /// Follows the state as the subscriber reads: what changes while an event is on its way is in the
 /// next one.
-Task<GrpcStatus>
-subscribe_to(Server& server, Streams& streams, GrpcCall& call, SubscribeRequest request) {
+Task<GrpcStatus> subscribe_to(
+    Server& server,
+    Streams& streams,
+    std::shared_ptr<Subscribers> subscribers,
+    GrpcCall& call,
+    SubscribeRequest request) {
   if (auto refused = refusal(server, request)) co_return *std::move(refused);
   const Streams::Stream stream{streams, call};
   const auto until = Workers::Clock::now() + server.config().rpc_hold_timeout;
@@ -84,11 +96,13 @@ subscribe_to(Server& server, Streams& streams, GrpcCall& call, SubscribeRequest 
   HealthView view{key_of(request), peer_of(request), connect, request.index()};
   Lookout lookout;
   for (;;) {
+    auto herd = subscribers->join(view.question());
     co_await server.watch_workers().turn();
+    subscribers->close(*herd);
     if (stream.over()) co_return stream.status();
     if (server.watches().replacements() != replacements)
       co_return GrpcStatus{SY_GRPC_ABORTED, kReplaced, {}};
-    auto [events, waits] = look(server, view, stream.signal(), lookout);
+    auto [events, waits] = look(server, std::move(herd), view, stream.signal(), lookout);
     for (; !events.empty(); events.pop_front()) {
       if (stream.over()) co_return stream.status();
       if (co_await call.send(events.front())) co_return stream.status();
@@ -101,9 +115,10 @@ subscribe_to(Server& server, Streams& streams, GrpcCall& call, SubscribeRequest 
 
 GrpcService subscription(Server& server, Streams& streams) {
   GrpcMethods methods{Streams::kRequestMax};
+  const auto subscribers = std::make_shared<Subscribers>();
   methods.server_streaming<SubscribeRequest>(
-      "Subscribe", [&server, &streams](GrpcCall& call, SubscribeRequest request) {
-        return subscribe_to(server, streams, call, std::move(request));
+      "Subscribe", [&server, &streams, subscribers](GrpcCall& call, SubscribeRequest request) {
+        return subscribe_to(server, streams, subscribers, call, std::move(request));
       });
   return {
       server.host(),

@@ -1,7 +1,9 @@
 #include <plugins/catalog/query/queries.hpp>
+#include <proto/consul/query.hpp>
 
 #include <algorithm>
 #include <atomic>
+#include <deque>
 #include <exception>
 #include <random>
 
@@ -13,6 +15,17 @@ constexpr std::chrono::nanoseconds kDefaultLimit = std::chrono::seconds{300};
 constexpr std::chrono::nanoseconds kLongestLimit = std::chrono::seconds{600};
 constexpr std::int64_t kJitter = 16;
 
+/// The same for calls that differ in nothing but the index that they have seen. Empty of a long
+/// one: it is hashed on the thread that applies commands.
+std::string question_of(const Call& call) {
+  constexpr std::size_t kBodyMax = 4096;
+  if (call.body().size() > kBodyMax) return {};
+  const auto now = consul::without_wait(call.body());
+  const auto body = now.empty() ? call.body() : std::span{now};
+  auto question = call.method() + ' ';
+  return question.append(reinterpret_cast<const char*>(body.data()), body.size());
+}
+
 } // namespace
 
 struct Queries::Query {
@@ -21,6 +34,7 @@ struct Queries::Query {
   std::uint64_t above;
   bool stale;                     ///< any server may answer it
   std::uint64_t replacements = 0; ///< of the state, before it waits
+  std::string question;           ///< empty: it is of no herd
   Evaluate evaluate;
   std::atomic<Workers::Clock::time_point> leaves_at = Workers::Clock::time_point::max();
   std::mutex mutex;
@@ -45,6 +59,7 @@ void Queries::begin(
   query->call = std::move(call);
   query->above = options.min_query_index;
   query->stale = options.allow_stale;
+  if (first == First::InHerd) query->question = question_of(*query->call);
   query->evaluate = std::move(evaluate);
   if (query->above != 0) {
     const std::lock_guard armed{query->mutex}; // its time may be over at once
@@ -57,9 +72,7 @@ void Queries::begin(
     announced_.erase(query->id);
   }
   const bool last = query->above == 0 || query->call->hurried();
-  if (first == First::Here) return run(query, last);
-  auto& workers = query->above == 0 ? query_workers_ : watch_workers_;
-  workers.post([this, query, last] { run(query, last); });
+  first == First::Here ? run(query, last) : post(query, last);
 }
 
 void Queries::announce(const CallPointer& call) {
@@ -71,32 +84,48 @@ void Queries::announce(const CallPointer& call) {
   announced_max_ = std::max(kMany, 2 * announced_.size());
 }
 
-void Queries::run(const QueryPointer& query, bool last) {
+Queries::HerdPointer Queries::join(const Query& query) {
+  return query.question.empty() ? nullptr : herds_.join(query.question);
+}
+
+void Queries::post(const QueryPointer& query, bool last) {
+  auto& workers = query->above == 0 ? query_workers_ : watch_workers_;
+  workers.post([this, query, last, herd = join(*query)] { run(query, last, herd); });
+}
+
+void Queries::run(const QueryPointer& query, bool last, const HerdPointer& herd) {
+  if (herd) herds_.close(*herd);
   const std::lock_guard lock{query->mutex};
   if (query->done) return;
   if (!query->call->awaited()) return finish(*query);
-  const auto stays = [this, &query] {
-    return state_() && Workers::Clock::now() < query->leaves_at.load();
-  };
+  const auto has_time = [&] { return Workers::Clock::now() < query->leaves_at.load(); };
+  const auto stays = [&] { return state_() && has_time(); };
+  const auto replacements = watches_.replacements();
+  last = last || replacements != query->replacements; // its index may be lower then
+  const auto due = last ? Due{} : Due{query->above};
   try {
-    for (;;) {
-      last = last || watches_.replacements() != query->replacements; // its index may be lower then
-      auto state = state_();
-      if (!state) return leave(*query);
-      const auto read_at = state->index();
+    auto state = state_();
+    if (!state || !has_time()) return leave(*query);
+    Evaluation own{.replacements = replacements, .read_at = state->index()};
+    const auto evaluate = [&] {
+      if (herd) metrics_.herd_reads.add(1);
       WhileOpen reader{std::move(state), stays};
-      Interest interest;
-      std::vector<std::byte> body;
-      const auto index = query->evaluate(reader, interest, last ? 0 : query->above, body);
-      if (last || index > query->above) {
-        query->call->reply(body);
-        return finish(*query);
-      }
-      const auto changed = [this, query] {
-        watch_workers_.post([this, query] { run(query, false); });
-      };
-      if (query->lookout.wait(watches_, std::move(interest), read_at, changed)) return;
+      own.index = query->evaluate(reader, own.interest, due, own.body);
+      return std::move(own);
+    };
+    const auto suffices = [&](const Evaluation& other) {
+      return other.replacements == replacements && (!other.body.empty() || !due(other.index));
+    };
+    const auto made =
+        herd ? herd->result(evaluate, suffices) : std::make_shared<const Evaluation>(evaluate());
+    state.reset();
+    if (!due(made->index)) {
+      const auto changed = [this, query] { post(query, false); };
+      const auto waits = query->lookout.wait(watches_, made->interest, made->read_at, changed);
+      if (!waits) changed();
+      return;
     }
+    query->call->reply(made->body);
   } catch (const std::exception& error) {
     if (!stays()) return leave(*query); // it was given up
     query->call->fail(error.what());
@@ -135,12 +164,12 @@ void Queries::cancel(const sy_netrpc_call* call) {
     }
     query = found->second;
   }
-  watch_workers_.post([this, query] { run(query, true); });
+  post(query, true);
 }
 
 void Queries::cancel_unless_stale() {
   for (const auto& query : waiting()) {
-    if (!query->stale) watch_workers_.post([this, query] { run(query, true); });
+    if (!query->stale) post(query, true);
   }
 }
 
@@ -154,14 +183,14 @@ std::vector<Queries::QueryPointer> Queries::waiting() {
 
 void Queries::cancel_all(Workers::Clock::time_point until) {
   const auto all = waiting();
-  for (const auto& query : all)
-    query->leaves_at = until; // a worker may be at it
+  std::deque<HerdPointer> herds;
   for (const auto& query : all) {
-    if (Workers::Clock::now() < until) {
-      run(query, true);
-    } else if (const std::lock_guard lock{query->mutex}; !query->done) {
-      leave(*query);
-    }
+    query->leaves_at = until; // a worker may be at it
+    herds.push_back(join(*query));
+  }
+  for (const auto& query : all) {
+    run(query, true, herds.front());
+    herds.pop_front();
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include <plugins/catalog/metrics.hpp>
 #include <plugins/catalog/query/call.hpp>
+#include <plugins/catalog/query/herds.hpp>
 #include <plugins/catalog/query/watches.hpp>
 #include <plugins/catalog/store/while_open.hpp>
 #include <proto/consul/groups.hpp>
@@ -26,10 +27,19 @@ public:
   /// Takes a call that finds no state, or no time; `blocks`: it would wait for something new.
   using Hold = std::function<void(CallPointer, bool blocks)>;
 
+  /// Which answers a caller is to be given now, by their index.
+  struct Due {
+    std::uint64_t seen = 0; ///< the index that it has; 0: it takes any answer
+
+    [[nodiscard]] bool operator()(std::uint64_t index) const noexcept {
+      return seen == 0 || index > seen;
+    }
+  };
+
   /// Makes the answer at one state: says what it was made of in `interest`, returns its index, and
-  /// appends it to `out` if that is above `above`, after it has let go of `state`. Throws Refusal.
+  /// appends it to `out` if that is `due`, after it has let go of `state`. Throws Refusal.
   using Evaluate = std::function<std::uint64_t(
-      WhileOpen& state, Interest& interest, std::uint64_t above, std::vector<std::byte>& out)>;
+      WhileOpen& state, Interest& interest, Due due, std::vector<std::byte>& out)>;
 
   /// `watch_workers` evaluate the queries that block, `query_workers` the others. All outlive this.
   Queries(
@@ -47,8 +57,9 @@ public:
         metrics_{metrics} {}
 
   /// Answers `call`, at once or when the index of the answer is above options.min_query_index, or
-  /// the time is over. Evaluates on this thread first, or on one of the workers.
-  enum class First : std::uint8_t { Here, Worker };
+  /// the time is over. Evaluates on this thread first, or on one of the workers; InHerd: there, and
+  /// once for all that wait with the same request, for the answer depends on nothing else.
+  enum class First : std::uint8_t { Here, Worker, InHerd };
   void begin(CallPointer call, const consul::QueryOptions& options, First first, Evaluate evaluate);
 
   /// `call` may begin later: a cancel() until then counts.
@@ -71,8 +82,21 @@ private:
   struct Query;
   using QueryPointer = std::shared_ptr<Query>;
 
+  /// What Evaluate has made.
+  struct Evaluation {
+    std::uint64_t replacements; ///< of the state, before it was read
+    std::uint64_t read_at;      ///< the index of the state
+    std::uint64_t index = 0;    ///< that of the answer
+    Interest interest{};
+    std::vector<std::byte> body{}; ///< empty when it was not wanted
+  };
+
+  using HerdPointer = std::shared_ptr<Herds<Evaluation>::Herd>;
+
   [[nodiscard]] std::vector<QueryPointer> waiting();
-  void run(const QueryPointer& query, bool last);
+  [[nodiscard]] HerdPointer join(const Query& query);
+  void post(const QueryPointer& query, bool last);
+  void run(const QueryPointer& query, bool last, const HerdPointer& herd = nullptr);
   void end_when_free(const QueryPointer& query);
   void leave(Query& query);
   void finish(Query& query);
@@ -84,6 +108,7 @@ private:
   Workers& query_workers_;
   Workers& watch_workers_;
   const Metrics& metrics_;
+  Herds<Evaluation> herds_;
   std::mutex mutex_;
   std::unordered_map<const sy_netrpc_call*, QueryPointer> waiting_;
   std::unordered_map<const sy_netrpc_call*, std::weak_ptr<Call>> announced_;

@@ -4,6 +4,8 @@ package main
 
 import (
 	"fmt"
+	"math/rand"
+	"time"
 
 	msgpackrpc "github.com/hashicorp/net-rpc-msgpackrpc"
 )
@@ -46,6 +48,7 @@ func register(l *lane, id string) error {
 func health(l *lane) error {
 	var out instances
 	q := serviceRequest{Datacenter: *dc, ServiceName: serviceName, Filter: *filter, QueryOptions: QueryOptions{Token: *token, AllowStale: *stale}}
+	q.MaxQueryTime = time.Duration(rand.Int31()) // means nothing here, but no two calls share a read
 	err := msgpackrpc.CallWithCodec(l.cc, "Health.ServiceNodes", &q, &out)
 	if err == nil && !*noCheck && *filter == "" && len(out.Nodes) != *keys {
 		err = fmt.Errorf("Health.ServiceNodes: %d instances", len(out.Nodes))

@@ -39,9 +39,9 @@ protected:
 
   /// Each event as "index what", instances by id.
   std::vector<std::string> advance(HealthView& view) {
-    Interest interest;
+    const auto health = view.read({store->snapshot(), [] { return true; }});
     std::vector<std::string> told;
-    for (const auto& event : view.advance({store->snapshot(), [] { return true; }}, interest)) {
+    for (const auto& event : view.advance(health)) {
       auto text = std::to_string(event.index());
       if (event.newsnapshottofollow()) text += " new";
       if (event.endofsnapshot()) text += " end";
@@ -50,7 +50,7 @@ protected:
         text += say(each);
       told.push_back(text);
     }
-    EXPECT_FALSE(interest.keys.empty() && interest.prefixes.empty());
+    EXPECT_NE(health.interest, Interest{});
     return told;
   }
 
@@ -154,6 +154,15 @@ TEST_F(HealthViewTest, KnowsOfACheckThatHasLeftAProxy) {
   check("other");
   put("later", 80, "db"); // the event has the index of what is watched, not that of the state
   EXPECT_EQ(advance(view), (Told{"4 +sidecar"}));
+}
+
+TEST_F(HealthViewTest, AsksTheSameAsWhoReadsTheSame) {
+  const auto question = HealthView{"web", "east", false, 1}.question();
+  EXPECT_EQ((HealthView{"web", "east", false, 2}.question()), question);
+  EXPECT_NE((HealthView{"db", "east", false, 1}.question()), question);
+  EXPECT_NE((HealthView{"web", "west", false, 1}.question()), question);
+  EXPECT_NE((HealthView{"web", "east", true, 1}.question()), question);
+  EXPECT_NE((HealthView{"eastweb", "", false, 1}.question()), question);
 }
 
 /// Its index is that of the proxies that are left, and says nothing of one that has gone.
