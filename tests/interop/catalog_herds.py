@@ -11,6 +11,7 @@ import unittest
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent / folder) for folder in ("dialogues", "agent")]
 
 import stage  # first: it says where the others are
+import backups
 import rpc_replay
 import wire
 from callers import Callers
@@ -67,6 +68,16 @@ class Herds(unittest.TestCase):
             self.assertLessEqual(self.metric("herd_reads_total") - before, 4, "two, and more for the last to come, or if the state has moved on")
             self.register(speaker, "n", 2)
             self.assertEqual(list(map(port, current)), [2] * 5)
+
+    def test_a_watcher_that_was_between_two_calls_learns_of_a_restore(self):
+        at = "%s:%d" % self.server.address
+        with self.speaker() as speaker:
+            self.register(speaker, "n", 1)
+            before, (_, archive) = self.ports(speaker), backups.ask(at)
+            self.register(speaker, "n", 2)
+            _, index = self.ports(speaker)
+            self.assertEqual(backups.ask(at, archive, Op=backups.RESTORE)[0]["Error"], b"")
+            self.assertEqual(self.ports(speaker, index=index), before)
 
     def test_a_reader_sees_what_it_has_written(self):
         def write_and_read(number):

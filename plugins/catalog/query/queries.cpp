@@ -102,7 +102,7 @@ void Queries::run(const QueryPointer& query, bool last, const HerdPointer& herd)
   const auto stays = [&] { return state_() && has_time(); };
   const auto replacements = watches_.replacements();
   last = last || replacements != query->replacements; // its index may be lower then
-  const auto due = last ? Due{} : Due{query->above};
+  const auto due = last ? Due{} : Due{query->above, query->above <= watches_.replaced_at()};
   try {
     auto state = state_();
     if (!state || !has_time()) return leave(*query);
@@ -122,7 +122,7 @@ void Queries::run(const QueryPointer& query, bool last, const HerdPointer& herd)
     if (!due(made->index)) {
       const auto changed = [this, query] { post(query, false); };
       const auto waits = query->lookout.wait(watches_, made->interest, made->read_at, changed);
-      if (!waits) changed();
+      if (!waits || watches_.replacements() != replacements) changed();
       return;
     }
     query->call->reply(made->body);

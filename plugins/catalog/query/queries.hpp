@@ -30,9 +30,10 @@ public:
   /// Which answers a caller is to be given now, by their index.
   struct Due {
     std::uint64_t seen = 0; ///< the index that it has; 0: it takes any answer
+    bool of_former = false; ///< perhaps of a state that was replaced, whose indexes were higher
 
     [[nodiscard]] bool operator()(std::uint64_t index) const noexcept {
-      return seen == 0 || index > seen;
+      return seen == 0 || index > seen || (of_former && index < seen);
     }
   };
 

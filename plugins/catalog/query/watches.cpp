@@ -47,7 +47,7 @@ void Watches::replaced(std::uint64_t index) {
   std::vector<Changed> told;
   {
     const std::lock_guard lock{mutex_};
-    index_ = index;
+    index_ = replaced_at_ = index;
     ++replacements_;
     Ids all;
     for (const auto& [id, _] : entries_)
@@ -61,6 +61,11 @@ void Watches::replaced(std::uint64_t index) {
 std::uint64_t Watches::replacements() const {
   const std::lock_guard lock{mutex_};
   return replacements_;
+}
+
+std::uint64_t Watches::replaced_at() const {
+  const std::lock_guard lock{mutex_};
+  return replaced_at_;
 }
 
 std::size_t Watches::count() const {

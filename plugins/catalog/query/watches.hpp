@@ -76,6 +76,9 @@ public:
   /// How often that was.
   [[nodiscard]] std::uint64_t replacements() const;
 
+  /// The index of the state that came then.
+  [[nodiscard]] std::uint64_t replaced_at() const;
+
   [[nodiscard]] std::size_t count() const;
 
 private:
@@ -93,6 +96,7 @@ private:
   mutable std::mutex mutex_;
   std::uint64_t index_ = 0;
   std::uint64_t replacements_ = 0;
+  std::uint64_t replaced_at_ = 0;
   std::uint64_t last_id_ = 0;
   std::unordered_map<std::uint64_t, Entry> entries_;
   std::unordered_map<std::string, Ids> keys_;
