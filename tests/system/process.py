@@ -162,8 +162,9 @@ def trace(thread):
 
 @contextlib.contextmanager
 def held(pid, name):
-    """Keeps the one thread of that name from running, while the others go on. It should be idle: it keeps its locks."""
+    """Keeps the one thread of that name from running, while the others go on. Once it is idle: it keeps its locks."""
     [thread] = [int(task.name) for task in pathlib.Path(f"/proc/{pid}/task").iterdir() if task.joinpath("comm").read_text().strip() == name]
+    assert settles(lambda: "sleeping" in pathlib.Path(f"/proc/{pid}/task/{thread}/status").read_text()), f"{name} is not idle"
     trace(thread)
     ptrace = ctypes.CDLL(None).ptrace
     try:
