@@ -109,10 +109,10 @@ void Call::answer(Verdict verdict, sy_bytes content) {
   const auto bytes = view(content);
   content_.assign(bytes.begin(), bytes.end());
   auto& loop = loop_;
-  const bool is_read = repeatable_; // a write may be answered by the thread that applies the log
+  const bool paced = paced_;
   loop.backlog.add(std::ssize(bytes));
   loop.answered(*this); // which may be gone then
-  if (is_read) loop.rest_after(bytes.size());
+  if (paced) loop.rest_after(bytes.size());
 }
 
 void Call::end() {

@@ -106,6 +106,7 @@ private:
   std::atomic<bool> answered_ = false;
   std::atomic<bool> awaited_ = true;
   const bool repeatable_ = endpoint_.repeatable();
+  const bool paced_ = endpoint_.paced();
   std::size_t size_ = 0;
   std::vector<std::byte> request_;
   std::shared_ptr<Orphans> orphans_;

@@ -35,6 +35,8 @@ public:
     return visit_.registration();
   }
 
+  [[nodiscard]] bool paced() const noexcept { return (entry_.flags & SY_NETRPC_PACED) != 0; }
+
   [[nodiscard]] bool repeatable() const noexcept {
     return (entry_.flags & SY_NETRPC_REPEATABLE) != 0;
   }

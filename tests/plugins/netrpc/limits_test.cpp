@@ -528,7 +528,7 @@ TEST_F(NetrpcLimits, KeepsNoBufferForAConnectionThatHasItsAnswer) {
 
 TEST_F(NetrpcLimits, SlowsDownWhoAnswersWhileAnotherPeerIsFarBehind) {
   Endpoint endpoint;
-  offer("KVS.List", endpoint, SY_NETRPC_REPEATABLE);
+  offer("KVS.List", endpoint, SY_NETRPC_PACED);
   const auto behind = open(kSingle);
   behind.send(request(1, "KVS.List"));
   reply(endpoint.take(), filler(20 << 20));

@@ -49,6 +49,10 @@ struct sy_netrpc_call {
  * no room, netrpc may make the call again when it has. Minor 2; ignored before. */
 #define SY_NETRPC_REPEATABLE 2u
 
+/* Calls are answered by threads that may be slowed down: while netrpc is far behind with sending, a
+ * large reply takes up to 50 ms, unless it is given on a loop. Minor 3; ignored before. */
+#define SY_NETRPC_PACED 4u
+
 /* The journal entry; its key is "Service.Method". */
 typedef struct sy_netrpc_endpoint {
   uint32_t struct_size;
