@@ -63,10 +63,13 @@ class Events:
 
 class Services(unittest.TestCase):
     def setUp(self):
+        self.serve()
+
+    def serve(self, **catalog):
         scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sy-catalog-grpc-")))
         [port] = free_ports("127.0.0.1", 1)
         self.founder = {"node": "s1", "address": f"127.0.0.1:{port}"}
-        plugins = stage.Ours.plugins(self.founder, [self.founder], scratch, query_threads=1) | {"grpc": {"library": "grpc.so"}}
+        plugins = stage.Ours.plugins(self.founder, [self.founder], scratch, **catalog) | {"grpc": {"library": "grpc.so"}}
         listeners = [
             {"name": "server", "address": self.founder["address"]},
             {"name": "external", "address": "127.0.0.1:0", "protocol": "grpc.external"},
@@ -242,6 +245,7 @@ class Services(unittest.TestCase):
         self.assertEqual(gone.ServiceHealth.CheckServiceNode.Service.ID, "web1")
 
     def test_subscribers_that_are_woken_together_are_each_told_what_is_theirs(self):
+        self.serve(query_threads=1)  # which can be held
         names = ("web", "db")
         herd = [(name, Events(self.internal, Key=name)) for name in names * 20]
         for _, events in herd:

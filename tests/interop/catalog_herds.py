@@ -24,9 +24,9 @@ OTHERS = 400  # instances that are read and then filtered out: a read takes long
 
 
 class Herds(unittest.TestCase):
-    def setUp(self):
+    def serve(self, **catalog):
         scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="sy-herds-"))
-        self.server = self.enterContext(rpc_replay.ours(scratch, query_threads=1))
+        self.server = self.enterContext(rpc_replay.ours(scratch, **catalog))
         operations = [{"Node": {"Verb": "set", "Node": {"Node": "other", "Address": "10.0.0.1"}}}]
         operations += [{"Service": {"Verb": "set", "Node": "other", "Service": {"ID": f"s{at}", "Service": "web"}}} for at in range(OTHERS)]
         with self.speaker() as speaker:
@@ -58,6 +58,7 @@ class Herds(unittest.TestCase):
         def port(connection):
             return connection.receive()[1]["Nodes"][0]["Service"]["Port"]
 
+        self.serve(query_threads=1)  # which can be held
         with self.speaker() as speaker:
             self.register(speaker, "n", 1)
             index, before = self.ports(speaker)[1], self.metric("herd_reads_total")
@@ -70,6 +71,7 @@ class Herds(unittest.TestCase):
             self.assertEqual(list(map(port, current)), [2] * 5)
 
     def test_a_watcher_that_was_between_two_calls_learns_of_a_restore(self):
+        self.serve()
         at = "%s:%d" % self.server.address
         with self.speaker() as speaker:
             self.register(speaker, "n", 1)
@@ -86,6 +88,7 @@ class Herds(unittest.TestCase):
                     self.register(speaker, f"n{number}", port)
                     self.assertEqual(self.ports(speaker)[0].get(f"n{number}"), port)
 
+        self.serve()
         with concurrent.futures.ThreadPoolExecutor(CLIENTS) as clients:
             list(clients.map(write_and_read, range(CLIENTS)))
 
@@ -102,6 +105,7 @@ class Herds(unittest.TestCase):
                     self.assertGreaterEqual(ports.get(side, 0), port)
                     port, index = ports.get(side, 0), later
 
+        self.serve()
         last, sides = 10 * ROUNDS, ("left", "right")
         with self.speaker() as writer, self.speaker() as other, concurrent.futures.ThreadPoolExecutor(CLIENTS) as clients:
             writes = Callers(lambda: other.ask("KVS.Apply", HERE | {"Op": "set", "DirEnt": {"Key": "k"}}), 1, 0.001)
