@@ -211,7 +211,7 @@ private:
       auto here = here_for(terms, std::make_shared<const Request>(std::move(request)), reading);
       server_.router().route(std::move(call), std::move(terms), std::move(here));
     };
-    // The others are answered where they come, which may be the threads of the leadership.
+    // Short reads are answered where they come, which may be the threads of the leadership.
     const auto paced = reading.first == Queries::First::InHerd ? SY_NETRPC_PACED : 0;
     add<Request>(method, take, SY_NETRPC_REPEATABLE | paced);
   }

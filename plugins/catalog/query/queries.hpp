@@ -57,7 +57,7 @@ public:
         watch_workers_{watch_workers},
         metrics_{metrics} {}
 
-  /// Answers `call`, at once or when the index of the answer is above options.min_query_index, or
+  /// Answers `call`, at once or when an answer is Due after options.min_query_index, or
   /// the time is over. Evaluates on this thread first, or on one of the workers; InHerd: there, and
   /// once for all that wait with the same request, for the answer depends on nothing else.
   enum class First : std::uint8_t { Here, Worker, InHerd };

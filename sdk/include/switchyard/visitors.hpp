@@ -28,8 +28,8 @@ public:
     Visitors& visitors_;
   };
 
-  /// For when all calls have ended; false when one is still inside at `limit`. It polls: they wait
-  /// for nothing but a processor, and to wake anybody they would have to stay longer.
+  /// For when all calls have ended; false when one is still inside at `limit`. It polls: they are
+  /// on their way out, and to wake anybody they would have to stay longer.
   [[nodiscard]] bool have_left(std::chrono::steady_clock::time_point limit) const {
     while (inside_.load(std::memory_order_acquire) != 0) {
       if (std::chrono::steady_clock::now() >= limit) return false;
